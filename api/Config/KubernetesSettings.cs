@@ -43,6 +43,8 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
         Part = "HasLoadBalancerEndpoints")]
     [Setting("kubernetes.sync.node_port_address", "For NodePorts: `ExternalFirst`, `ExternalOnly` or `InternalOnly`.", Part = "NodePorts")]
     [Setting("kubernetes.sync.mesh", "Writes the entries of [pods with a sidecar](../Guides/kubernetes-mesh.md).", Part = "HasMesh")]
+    [Setting("kubernetes.sync.mesh_routing", "What routes calls between pods: `kubernetes` or `accounts`. Unset, a mesh keeps its own.",
+        Part = "Routing")]
     public SyncRules Sync { get; } = RulesOf(keys, new SyncRules());
 
     private static string PodOf(ConfigReader keys)
@@ -98,7 +100,19 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
             HasLoadBalancerEndpoints = keys.Flag(Key + "load_balancer_endpoints"),
             NodePorts = address,
             HasMesh = keys.Flag(Key + "mesh"),
+            Routing = RoutingOf(keys),
         };
+    }
+
+    private static MeshRouting RoutingOf(ConfigReader keys)
+    {
+        const string Key = "kubernetes.sync.mesh_routing";
+        string text = keys.Text(Key);
+        if (text is not ("" or "kubernetes" or "accounts"))
+            keys.Report($"{Key}: {GoQuote.Quote(text)} is neither kubernetes nor accounts");
+        else if (text.Length > 0 && !keys.Flag("kubernetes.sync.mesh"))
+            keys.Warnings.NoEffect(Key, $"{Key} has no effect without kubernetes.sync.mesh");
+        return text == "kubernetes" ? MeshRouting.Kubernetes : text == "accounts" ? MeshRouting.Accounts : MeshRouting.Unset;
     }
 
     [GeneratedRegex(@"^[a-z0-9-]+/[a-z0-9.-]+-[0-9]{1,9}\z")]

@@ -12,6 +12,7 @@ using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Proxy;
@@ -35,6 +36,7 @@ internal sealed class PlanParts(ProxyServices services)
     private ProxySetup? _setup;
     private TrustBundle? _local;
     private volatile StatGroup[] _stats = [];
+    private volatile IReadOnlyList<PlanEndpoint> _routes = [];
 
     public ProxyPlan Plan => _setup!.Plan;
 
@@ -50,6 +52,9 @@ internal sealed class PlanParts(ProxyServices services)
 
     /// <summary>Any thread may read this.</summary>
     public IReadOnlyList<StatGroup> Stats => _stats;
+
+    /// <summary>The newest routes of pods. They are no instances, and so have no cluster. Any thread may read this.</summary>
+    public IReadOnlyList<PlanEndpoint> Routes => _routes;
 
     public IEnumerable<CertificateStatus> Certificates =>
         _credentialsByName.Keys.Order(StringComparer.Ordinal).Where(name => Credential(name) is not null).Select(name => new CertificateStatus(name, Credential(name)!.ExpiresAt));
@@ -69,9 +74,12 @@ internal sealed class PlanParts(ProxyServices services)
         Log?.Open();
         (_clustersByName, _byServerName) = ([], new(StringComparer.OrdinalIgnoreCase));
         foreach (PlanCluster cluster in Plan.Clusters.OrderBy(static cluster => cluster.Members.Count))
-            AddOrEmpty(cluster);
-        List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener =>
-            new ListenerRules(listener, [.. listener.Entrances.Select(entrance => EntranceOrRefusal(entrance, listener))], Log))];
+        {
+            if (!TakeRoutes(cluster))
+                AddOrEmpty(cluster);
+        }
+
+        List<ListenerRules> listeners = [.. Plan.Listeners.Select(RulesOf)];
         // The socket of :: takes both families by itself.
         foreach (ListenerRules first in listeners.FindAll(static each => each.Plan.SecondAddress is not ("" or Hosts.Any4)))
             listeners.Add(first with { Plan = first.Plan with { Address = first.Plan.SecondAddress, SecondAddress = first.Plan.Address } });
@@ -100,7 +108,7 @@ internal sealed class PlanParts(ProxyServices services)
     /// <summary>Gives a cluster other endpoints. One that could not be set up stays empty, because it lacks its TLS.</summary>
     public void UpdateEndpoints(PlanCluster plan)
     {
-        if (!_brokenClusters.Contains(plan.Name))
+        if (!TakeRoutes(plan) && !_brokenClusters.Contains(plan.Name))
             Cluster(plan.Name)?.UpdateEndpoints(plan);
     }
 
@@ -134,6 +142,21 @@ internal sealed class PlanParts(ProxyServices services)
         return text => limited(text.ToString());
     }
 
+    /// <summary>Returns false for any other cluster than that of routes.</summary>
+    private bool TakeRoutes(PlanCluster plan)
+    {
+        if (plan.Name != RouteTexts.Service)
+            return false;
+        _routes = plan.Endpoints;
+        return true;
+    }
+
+    private ListenerRules RulesOf(PlanListener listener)
+    {
+        Entrance[] entrances = [.. listener.Entrances.Select(entrance => EntranceOrRefusal(entrance, listener))];
+        return new ListenerRules(listener, entrances, Log) { Pods = PodRouter.Of(entrances, this) };
+    }
+
     /// <summary>Adds a cluster, or an empty one in its place: the rest of the plan may have a deny.</summary>
     private void AddOrEmpty(PlanCluster plan)
     {
@@ -164,6 +187,7 @@ internal sealed class PlanParts(ProxyServices services)
                 ServerNames = plan.ServerNames,
                 Addresses = plan.Addresses,
                 DestinationPort = plan.DestinationPort,
+                ServicePort = plan.ServicePort,
             };
             return new Entrance(refusing, listener, this);
         }

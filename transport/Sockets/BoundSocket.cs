@@ -60,6 +60,18 @@ public sealed class BoundSocket : Socket
     /// <summary>Lets an outgoing connection come from an address.</summary>
     public static void SetSource(Socket outgoing, IPAddress source) => outgoing.Bind(new IPEndPoint(source, 0));
 
+    /// <summary>The same for many TCP connections. On Linux the connect then chooses the port, which other targets may share.</summary>
+    public static void SetSharedSource(Socket outgoing, IPAddress? source)
+    {
+        // IP_BIND_ADDRESS_NO_PORT, for sockets of both families.
+        const int NoPort = 24;
+        if (source is null)
+            return;
+        if (OperatingSystem.IsLinux())
+            outgoing.SetRawSocketOption((int)SocketOptionLevel.IP, NoPort, BitConverter.GetBytes(1));
+        SetSource(outgoing, source);
+    }
+
     private static BoundSocket Create(EndPoint place, SocketType type, Action<Socket>? prepare, IPAddress? given)
     {
         var socket = new BoundSocket(place, type, given);

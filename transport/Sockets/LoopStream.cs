@@ -31,13 +31,14 @@ public sealed class LoopStream : AsyncStream
 
     /// <summary>Connects. Null if there is no loop.</summary>
     /// <exception cref="SocketException">It has failed.</exception>
-    public static async Task<LoopStream?> ConnectAsync(EndPoint to, CancellationToken cancellation)
+    public static async Task<LoopStream?> ConnectAsync(EndPoint to, CancellationToken cancellation, IPAddress? from = null)
     {
         if (EpollLoop.LeastUsed(ofProxies: true) is not { } loop)
             return null;
         var connection = new LoopSocket(new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Unspecified)) { IsLoad = true };
         try
         {
+            BoundSocket.SetSharedSource(connection.Socket, from);
             await connection.ConnectAsync(to, loop, cancellation).ConfigureAwait(false);
             // The first object has not seen the connect, and so knows no addresses.
             return new LoopStream(connection, new Socket(connection.Socket.SafeHandle));

@@ -18,7 +18,7 @@ namespace Praetor.Api.Http.Mesh;
 /// <param name="domain">The DNS domain, without dots at its ends.</param>
 public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "consul")
 {
-    private static readonly string[] s_proxyParameters = ["service", "listen", "service-addr", "upstreams"];
+    private static readonly string[] s_proxyParameters = ["service", "listen", "service-addr", "upstreams", "pod"];
 
     private readonly RecentPlans _recent = new();
 
@@ -47,6 +47,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         var plan = new PlanRequest(node, request.Tail, request.Options.Datacenter, otherwise.IsAllowed, domain)
         {
             IsForEnvoy = request.Query.TryGet("envoy", out _),
+            IsForPod = request.Query.HasValue("pod"),
         };
         if (request.Query.Get("service") is { Length: > 0 } service)
         {

@@ -40,7 +40,11 @@ internal sealed class CatalogSync(
     private SyncModel _model = new(rules);
     private volatile string? _nodesFailure;
     private volatile string? _formerNodeFailure;
+    private volatile bool _keepsAccounts;
     private long _comparedIndex;
+
+    /// <summary>True while it writes a mesh that keeps the routing of 0.5.0, and nobody has asked for that. Thread-safe.</summary>
+    public bool KeepsAccounts => _keepsAccounts;
 
     /// <summary>What is wrong with single Services and pods. Thread-safe.</summary>
     public List<string> Problems()
@@ -69,13 +73,12 @@ internal sealed class CatalogSync(
         foreach (string path in Sources().Keys)
             await kubernetes.ProbeAsync(path, cancellation);
         SyncRules owned = rules with { Owner = $"{cluster} {rules.Owner}".Trim() };
-        _model = new(owned);
         var node = new SyncNode(owned, ask, writer);
         await node.PrepareAsync((await read(isWhole: false, cancellation)).View?.Node, cancellation);
         try
         {
             if (await writer.TryTakeAsync(works, cancellation))
-                await Attempt.RunAsync([writer.KeepAsync, ended => FollowAsync(node, works, ended)], cancellation);
+                await Attempt.RunAsync([writer.KeepAsync, ended => FollowAsync(owned, node, works, ended)], cancellation);
         }
         finally
         {
@@ -96,8 +99,13 @@ internal sealed class CatalogSync(
         return sources;
     }
 
-    private async Task FollowAsync(SyncNode node, Action works, CancellationToken cancellation)
+    private async Task FollowAsync(SyncRules owned, SyncNode node, Action works, CancellationToken cancellation)
     {
+        MeshRouting routing = !rules.HasMesh ? MeshRouting.Unset
+            : MeshRoutings.Of(rules, (await read(isWhole: true, cancellation)).View?.Services ?? []);
+        _keepsAccounts = routing == MeshRouting.Accounts && rules.Routing == MeshRouting.Unset;
+        lock (_gate)
+            _model = new(owned with { Routing = routing });
         List<Func<CancellationToken, Task>> parts = rules.HasMesh ? [_uninjected.RunAsync] : [];
         foreach ((string path, KubernetesClient.Change take) in Sources())
         {

@@ -9,10 +9,14 @@ internal sealed record KubePort(string Name, int Port, int NodePort)
     /// <summary>The number or name of the pods' port to which that of a Service leads.</summary>
     public string Target { get; init; } = "";
 
+    /// <summary>False for UDP and SCTP, which pass no sidecar.</summary>
+    public bool IsTcp { get; private init; } = true;
+
     public static KubePort[] ListIn(JsonElement owner) => [.. owner.Field("ports").Elements()
         .Select(static port => new KubePort(port.Text("name"), (int)port.Number("port"), (int)port.Number("nodePort"))
         {
             Target = port.Text("targetPort"),
+            IsTcp = port.Text("protocol") is "TCP" or "",
         })];
 }
 
@@ -31,7 +35,22 @@ internal sealed record KubeService(
     public string Key => $"{Namespace}/{Name}";
 
     /// <summary>Empty if it is headless.</summary>
-    public string ClusterIp { get; private init; } = "";
+    public string ClusterIp => ClusterIps.FirstOrDefault("");
+
+    /// <summary>One for each of its families.</summary>
+    public string[] ClusterIps { get; private init; } = [];
+
+    /// <summary>The addresses of its load balancer that kube-proxy serves by itself.</summary>
+    public string[] VirtualIngress { get; private init; } = [];
+
+    /// <summary>True with sessionAffinity.</summary>
+    public bool IsSticky { get; private init; }
+
+    /// <summary>True if its cluster IP leads only to pods on the caller's node.</summary>
+    public bool IsNodeLocal { get; private init; }
+
+    /// <summary>True if it prefers near pods, or also leads to those that are not ready.</summary>
+    public bool HasPreference { get; private init; }
 
     private Dictionary<string, string> Selector { get; init; } = [];
 
@@ -41,87 +60,53 @@ internal sealed record KubeService(
     public static KubeService Read(JsonElement item)
     {
         (JsonElement metadata, JsonElement spec) = (item.Field("metadata"), item.Field("spec"));
+        JsonElement[] balancers = [.. item.Field("status").Field("loadBalancer").Field("ingress").Elements()];
         return new(metadata.Text("namespace"), metadata.Text("name"), spec.Text("type"), KubePort.ListIn(spec),
             [.. spec.Field("externalIPs").Elements().Select(JsonFields.AsText)],
-            [.. item.Field("status").Field("loadBalancer").Field("ingress").Elements()
-                .Select(static each => each.Text("ip") is [_, ..] ip ? ip : each.Text("hostname"))],
+            [.. balancers.Select(static each => each.Text("ip") is [_, ..] ip ? ip : each.Text("hostname"))],
             Kubernetes.Annotations.In(metadata))
         {
-            ClusterIp = spec.Text("clusterIP") is not "None" and var address ? address : "",
+            ClusterIps = [.. spec.Field("clusterIPs").Elements().Select(JsonFields.AsText).Prepend(spec.Text("clusterIP"))
+                .Where(static address => address is not ("" or "None")).Distinct()],
+            VirtualIngress = [.. balancers.Where(static each => each.Text("ipMode") != "Proxy").Select(static each => each.Text("ip"))],
+            IsSticky = spec.Text("sessionAffinity") == "ClientIP",
+            IsNodeLocal = spec.Text("internalTrafficPolicy") == "Local",
+            HasPreference = spec.Text("trafficDistribution").Length > 0 || spec.IsSet("publishNotReadyAddresses")
+                || metadata.Field("annotations").Members().Any(AsksForHints),
             Selector = KubePod.LabelsIn(spec.Field("selector")),
         };
     }
-}
 
-/// <summary>What the sync needs of a pod with a sidecar.</summary>
-internal sealed record KubePod
-{
-    /// <summary>The label of all pods with a sidecar, as a URL has it.</summary>
-    public const string InjectedLabel = "consul.hashicorp.com%2Fconnect-inject-status";
-
-    /// <summary>The init container that leads all connections through the sidecar.</summary>
-    private const string Redirector = "praetor-redirect";
-
-    public required string Namespace { get; init; }
-
-    public required string Name { get; init; }
-
-    public string Key => $"{Namespace}/{Name}";
-
-    /// <summary>The name of its service account.</summary>
-    public required string Account { get; init; }
-
-    /// <summary>Empty until it has one.</summary>
-    public required string Address { get; init; }
-
-    /// <summary>True if all its containers are ready, the sidecar among them, and it is not being deleted.</summary>
-    public required bool IsReady { get; init; }
-
-    public required bool IsOnHostNetwork { get; init; }
-
-    public required bool IsRedirected { get; init; }
-
-    /// <summary>The user of each container; 0 where the image decides.</summary>
-    public required long[] Users { get; init; }
-
-    /// <summary>The TCP ports that its containers declare.</summary>
-    public required KubePort[] Ports { get; init; }
-
-    public required Dictionary<string, string> Labels { get; init; }
-
-    /// <summary>See <see cref="Kubernetes.Annotations.In"/>.</summary>
-    public required SortedList<string, string> Annotations { get; init; }
-
-    public static Dictionary<string, string> LabelsIn(JsonElement labels) =>
-        labels.Members().ToDictionary(static label => label.Name, static label => label.Value.AsText());
-
-    public static KubePod Read(JsonElement item)
-    {
-        (JsonElement metadata, JsonElement spec, JsonElement status) = (item.Field("metadata"), item.Field("spec"), item.Field("status"));
-        JsonElement ready = status.Field("conditions").Elements().FirstOrDefault(static each => each.Text("type") == "Ready");
-        return new()
-        {
-            Namespace = metadata.Text("namespace"),
-            Name = metadata.Text("name"),
-            Account = spec.Text("serviceAccountName"),
-            Address = status.Text("podIP"),
-            IsReady = ready.Text("status") == "True" && metadata.Text("deletionTimestamp").Length == 0,
-            IsOnHostNetwork = spec.IsSet("hostNetwork"),
-            IsRedirected = spec.Field("initContainers").Elements().Any(static each => each.Text("name") == Redirector),
-            Users = [.. spec.Field("containers").Elements().Select(container => UserOf(container) is > 0 and var own ? own : UserOf(spec))],
-            Ports = [.. spec.Field("containers").Elements().SelectMany(static container => container.Field("ports").Elements())
-                .Where(static port => port.Text("protocol") is "TCP" or "")
-                .Select(static port => new KubePort(port.Text("name"), (int)port.Number("containerPort"), 0))],
-            Labels = LabelsIn(metadata.Field("labels")),
-            Annotations = Kubernetes.Annotations.In(metadata),
-        };
-    }
-
-    private static long UserOf(JsonElement owner) => owner.Field("securityContext").Number("runAsUser");
+    private static bool AsksForHints(JsonMember annotation) =>
+        annotation.Name is "service.kubernetes.io/topology-mode" or "service.kubernetes.io/topology-aware-hints"
+        && annotation.Value.AsText() is "auto" or "Auto";
 }
 
 /// <summary>An endpoint of a slice, usually a pod. Unknown fields are empty.</summary>
-internal sealed record KubeEndpoint(string Address, bool IsReady, string Node, string Zone, string Kind, string Name);
+internal sealed record KubeEndpoint(string Address, bool IsReady, string Node, string Zone, string Kind, string Name)
+{
+    /// <summary>The UID of its pod, or else its address. A slice may have a new pod's address before the list of pods does.</summary>
+    public string Reference { get; private init; } = "";
+
+    public bool IsServing { get; private init; }
+
+    public bool IsTerminating { get; private init; }
+
+    /// <summary>By the API's rules, only the first address of an endpoint counts, and one without a condition is ready.</summary>
+    public static KubeEndpoint Read(JsonElement item)
+    {
+        JsonElement conditions = item.Field("conditions");
+        JsonElement target = item.Field("targetRef");
+        string address = item.Field("addresses").Elements().FirstOrDefault().AsText();
+        bool isReady = conditions.Text("ready") != "false";
+        return new(address, isReady, item.Text("nodeName"), item.Text("zone"), target.Text("kind"), target.Text("name"))
+        {
+            Reference = target.Text("kind") == "Pod" && target.Text("uid") is [_, ..] uid ? uid : address,
+            IsServing = conditions.Text("serving") != "false",
+            IsTerminating = conditions.IsSet("terminating"),
+        };
+    }
+}
 
 /// <summary>What the sync needs of an EndpointSlice.</summary>
 /// <param name="Service">The <see cref="KubeService.Key"/> of its Service.</param>
@@ -130,15 +115,12 @@ internal sealed record KubeEndpoint(string Address, bool IsReady, string Node, s
 /// <param name="Endpoints">Its endpoints.</param>
 internal sealed record KubeSlice(string Service, string Name, KubePort[] Ports, KubeEndpoint[] Endpoints)
 {
-    /// <summary>By the API's rules, only the first address of an endpoint counts, and one without a condition is ready.</summary>
     public static KubeSlice Read(JsonElement item)
     {
         JsonElement metadata = item.Field("metadata");
         return new($"{metadata.Text("namespace")}/{metadata.Field("labels").Text("kubernetes.io/service-name")}",
             $"{metadata.Text("namespace")}/{metadata.Text("name")}", KubePort.ListIn(item),
-            [.. item.Field("endpoints").Elements().Select(static each => new KubeEndpoint(
-                each.Field("addresses").Elements().FirstOrDefault().AsText(), each.Field("conditions").Text("ready") != "false",
-                each.Text("nodeName"), each.Text("zone"), each.Field("targetRef").Text("kind"), each.Field("targetRef").Text("name")))]);
+            [.. item.Field("endpoints").Elements().Select(KubeEndpoint.Read)]);
     }
 }
 

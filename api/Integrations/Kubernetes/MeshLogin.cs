@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Json;
+using Praetor.Core.State.Acl;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -11,10 +12,16 @@ internal static class MeshLogin
 {
     private const string Method = "kubernetes-mesh";
 
+    /// <summary>It was "The sidecars of pods" in 0.5.0, and so tells which release has set up the mesh.</summary>
+    private const string Description = "The sidecars of pods, since 0.6.0";
+
     private const string Definition = $$"""
-        {"Name": "{{Method}}", "Type": "kubernetes", "Description": "The sidecars of pods",
+        {"Name": "{{Method}}", "Type": "kubernetes", "Description": "{{Description}}",
          "Config": {"InCluster": true, "BoundAudiences": ["praetor-mesh"], "EndWithPod": true, "IgnoreServiceName": true} }
         """;
+
+    /// <summary>True if the method exists, and this release or a later one has not created it.</summary>
+    public static bool IsOlder(AclTables tables) => tables.FindAuthMethod(Method) is { Description: not Description };
 
     /// <summary>Creates what is missing, also after a restore. A method or rule that exists stays as it is.</summary>
     /// <param name="ask">Asks the servers, with a management token.</param>

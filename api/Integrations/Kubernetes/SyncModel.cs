@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -9,18 +10,14 @@ namespace Praetor.Api.Integrations.Kubernetes;
 /// </summary>
 internal sealed class SyncModel(SyncRules rules)
 {
+    /// <summary>Owners of routes: of those of nodes until their list is there, and of <see cref="RouteTexts.Complete"/>.</summary>
+    private const string UnlistedNodes = "nodes", Callers = "callers";
+
     private static readonly StringComparer s_anyCase = StringComparer.OrdinalIgnoreCase;
 
     private readonly Dictionary<string, SyncedService> _services = [];
     private readonly Dictionary<string, KubeSlice> _slices = [];
     private readonly Dictionary<string, KubeNode> _nodes = [];
-    private readonly Dictionary<string, SyncedPod> _pods = [];
-
-    /// <summary>The Services and the pods of each namespace.</summary>
-    private readonly Groups _servicesIn = new(), _podsIn = new();
-
-    /// <summary>The pods of each name in the catalog.</summary>
-    private readonly Groups _podsOf = new();
 
     /// <summary>The names of the slices of each Service.</summary>
     private readonly Groups _slicesOf = new();
@@ -39,6 +36,11 @@ internal sealed class SyncModel(SyncRules rules)
     private readonly Queue<string> _marked = new();
     private bool _hasNodes;
 
+    /// <summary>True while the entries of pods are changed for routes. Callers must not follow these before their targets can.</summary>
+    private bool _preparesPods;
+
+    private MeshModel Mesh => field ??= new(rules, Mark);
+
     /// <summary>True if the catalog has all that it should, once there are no further changes.</summary>
     public bool IsWhole => _refusals.Count == 0 && (_hasNodes || !NodePorts().Any());
 
@@ -46,7 +48,6 @@ internal sealed class SyncModel(SyncRules rules)
     {
         if (_services.Remove(source.Key, out SyncedService? old))
         {
-            _servicesIn.Remove(source.Namespace, source.Key);
             _claims.Remove(old.Name, source.Key);
             Mark(old.Name);
         }
@@ -54,43 +55,19 @@ internal sealed class SyncModel(SyncRules rules)
         if (!isGone)
         {
             SyncedService service = _services[source.Key] = new SyncedService(source, rules);
-            _servicesIn.Add(source.Namespace, source.Key);
             if (service.IsSynced)
                 _claims.Add(service.Name, source.Key);
             MarkService(source.Key);
         }
 
-        IEnumerable<KubePod> pods = _podsIn[source.Namespace].Select(key => _pods[key].Source);
-        foreach (KubePod pod in pods.Where(pod => source.Selects(pod) || old?.Source.Selects(pod) == true).ToList())
-            Take(pod, isGone: false);
+        Mesh.Take(source, isGone);
     }
 
-    public void Take(KubePod source, bool isGone)
-    {
-        if (_pods.Remove(source.Key, out SyncedPod? old))
-        {
-            _podsIn.Remove(source.Namespace, source.Key);
-            foreach (SyncedInstance instance in old.Instances)
-            {
-                _podsOf.Remove(instance.Service.Name, source.Key);
-                Mark(instance.Service.Name);
-            }
-        }
-
-        if (isGone || !rules.Covers(source.Namespace))
-            return;
-        IEnumerable<KubeService> services = _servicesIn[source.Namespace].Select(key => _services[key].Source);
-        SyncedPod pod = _pods[source.Key] = new SyncedPod(source, [.. services.Where(each => each.Selects(source))], rules);
-        _podsIn.Add(source.Namespace, source.Key);
-        foreach (SyncedInstance instance in pod.Instances)
-        {
-            _podsOf.Add(instance.Service.Name, source.Key);
-            Mark(instance.Service.Name);
-        }
-    }
+    public void Take(KubePod source, bool isGone) => Mesh.Take(source, isGone);
 
     public void Take(KubeSlice slice, bool isGone)
     {
+        Mesh.Take(slice, isGone);
         // The label of a slice can change.
         if (_slices.Remove(slice.Name, out KubeSlice? old))
         {
@@ -109,8 +86,9 @@ internal sealed class SyncModel(SyncRules rules)
     public void Take(IEnumerable<KubeNode> nodes)
     {
         foreach (KubeNode node in nodes)
-            _nodes[node.Name] = node;
+            Mesh.Take(_nodes[node.Name] = node, isGone: false);
         _hasNodes = true;
+        Mesh.Routes.Want(UnlistedNodes, []);
         MarkNodePorts();
     }
 
@@ -122,6 +100,7 @@ internal sealed class SyncModel(SyncRules rules)
             _nodes[node.Name] = node;
         else
             return;
+        Mesh.Take(node, isGone);
         MarkNodePorts();
     }
 
@@ -133,7 +112,8 @@ internal sealed class SyncModel(SyncRules rules)
         Dictionary<string, CheckRecord> checkOf = new(s_anyCase);
         foreach (CheckRecord check in checks.Where(static check => check.Type == SyncedInstance.CheckType))
             checkOf[check.ServiceId] = check;
-        foreach (ServiceRecord service in services)
+        HoldRoutes(services);
+        foreach (ServiceRecord service in services.Where(service => !IsRoute(service)))
         {
             if (!IsOurs(service))
                 _foreign.Add(service.Id);
@@ -143,13 +123,17 @@ internal sealed class SyncModel(SyncRules rules)
                 Written(new(SyncStep.Set, new(service)));
         }
 
-        foreach (string name in _held.Keys.Concat(_claims.Keys).Concat(_podsOf.Keys))
+        foreach (string name in _held.Keys.Concat(_claims.Keys).Concat(Mesh.Names))
             Mark(name);
     }
 
     /// <summary>Returns the differences of marked names, until there are enough. Report each as written or refused.</summary>
     public List<SyncChange> NextChanges(int enough)
     {
+        Mesh.Settle();
+        // Routes come first, because a pod starts when it has its entries.
+        if (Mesh.Routes.Next(enough) is [_, ..] routes)
+            return routes;
         List<SyncChange> changes = [];
         while (changes.Count < enough && _marked.TryDequeue(out string? name))
         {
@@ -159,11 +143,22 @@ internal sealed class SyncModel(SyncRules rules)
             changes.AddRange(differences.OrderBy(static change => change.Withdraws).ThenBy(static change => (int)change.Step));
         }
 
-        return changes;
+        if (changes.Count > 0 || !_preparesPods)
+            return changes;
+        _preparesPods = false;
+        Mesh.Routes.Want(Callers, [RouteTexts.Complete]);
+        return Mesh.Routes.Next(enough);
     }
 
     public void Written(SyncChange change)
     {
+        if (change.Name == RouteTexts.Service)
+        {
+            _refusals.Remove(change.Name);
+            Mesh.Routes.Written(change);
+            return;
+        }
+
         if (!_held.TryGetValue(change.Name, out Dictionary<string, InstanceMark>? held))
             _held[change.Name] = held = new(s_anyCase);
         if (change.Step != SyncStep.Delete)
@@ -173,18 +168,22 @@ internal sealed class SyncModel(SyncRules rules)
     }
 
     /// <summary>Notes why the catalog refuses a name. It is tried again at its next change, and after <see cref="MarkRefused"/>.</summary>
-    public void Refused(string name, string reason) => _refusals[name] = $"{GoQuote.Quote(name)}: {reason}";
+    public void Refused(string name, string reason)
+    {
+        _refusals[name] = $"{GoQuote.Quote(name)}: {reason}";
+        Mesh.Routes.IsRefused |= name == RouteTexts.Service;
+    }
 
     public void MarkRefused()
     {
+        Mesh.Routes.IsRefused = false;
         foreach (string name in _refusals.Keys)
             Mark(name);
     }
 
     /// <summary>What keeps Services and pods from being in the catalog as their owners may expect.</summary>
     public IEnumerable<string> Problems() => _services.Values.SelectMany(static service => service.Problems)
-        .Concat(_pods.Values.SelectMany(static pod => pod.Problems))
-        .Concat(MixedServices())
+        .Concat(Mesh.Problems())
         .Concat(_refusals.Values)
         .Concat(_claims.Keys.Where(IsSharedUnasked)
             .Select(name => $"{string.Join(" and ", _claims[name].Take(3))} share the name {GoQuote.Quote(name)}, and its traffic"));
@@ -192,14 +191,6 @@ internal sealed class SyncModel(SyncRules rules)
     /// <summary>The Services whose instances have the addresses of nodes.</summary>
     public IEnumerable<SyncedService> NodePorts() =>
         _services.Values.Where(static service => service is { IsSynced: true, NeedsNodes: true });
-
-    /// <summary>The mesh knows a pod only by its account, so a call to either of two such Services reaches the pods of both.</summary>
-    private IEnumerable<string> MixedServices() => _pods.Values.Where(static pod => pod.Front is not null)
-        .GroupBy(static pod => (pod.Source.Namespace, pod.Source.Account), static pod => pod.Front)
-        .Select(static account => account.Distinct().Order(StringComparer.Ordinal).Take(3).ToList())
-        .Where(static services => services.Count > 1)
-        .Select(static services => $"the Services {string.Join(" and ", services)} get each other's calls through the mesh, "
-            + "because their pods have one service account");
 
     /// <summary>Services that all ask for one name by an annotation mean to share it.</summary>
     private bool IsSharedUnasked(string name) => _claims[name].Count > 1 && _claims[name].Any(key => !_services[key].IsRenamed);
@@ -212,6 +203,19 @@ internal sealed class SyncModel(SyncRules rules)
         ? owner == rules.Owner || rules.IsInServers
         : rules.TakesOver && service.Meta?.GetValueOrDefault(SyncedInstance.SourceKey) == SyncedInstance.Source
             && service.Tags?.Contains(rules.Tag) == true;
+
+    private bool IsRoute(ServiceRecord service) => service.Name == RouteTexts.Service && IsOurs(service);
+
+    private void HoldRoutes(IReadOnlyList<ServiceRecord> services)
+    {
+        string[] held = [.. services.Where(IsRoute).Select(static route => route.Id)];
+        Mesh.Routes.Hold(held);
+        if (rules.Routing != MeshRouting.Kubernetes)
+            return;
+        Mesh.Routes.Want(UnlistedNodes, _hasNodes ? [] : held.Where(RouteTexts.IsOfNode));
+        _preparesPods = !held.Contains(RouteTexts.Complete) && services.Any(MeshRoutings.IsOfAccounts);
+        Mesh.Routes.Want(Callers, _preparesPods ? [] : [RouteTexts.Complete]);
+    }
 
     private List<SyncChange> Differences(string name)
     {
@@ -258,12 +262,8 @@ internal sealed class SyncModel(SyncRules rules)
         }
 
         // Any pod may register instances of its own service on the node. One with the ID of another pod must not keep that out.
-        foreach (SyncedInstance instance in _podsOf[name].SelectMany(key => _pods[key].Instances))
-        {
-            if (s_anyCase.Equals(instance.Service.Name, name))
-                wanted[instance.Service.Id] = instance;
-        }
-
+        foreach (SyncedInstance instance in Mesh.InstancesOf(name))
+            wanted[instance.Service.Id] = instance;
         return wanted;
     }
 
@@ -283,28 +283,5 @@ internal sealed class SyncModel(SyncRules rules)
     {
         if (_isMarked.Add(name))
             _marked.Enqueue(name);
-    }
-
-    /// <summary>Sets of texts by key. They are sorted, so that all writers choose the same among equal instances.</summary>
-    private sealed class Groups
-    {
-        private readonly Dictionary<string, SortedSet<string>> _groups = new(s_anyCase);
-
-        public IEnumerable<string> Keys => _groups.Keys;
-
-        public IReadOnlyCollection<string> this[string key] => _groups.GetValueOrDefault(key) ?? [];
-
-        public void Add(string key, string member)
-        {
-            if (!_groups.TryGetValue(key, out SortedSet<string>? group))
-                _groups[key] = group = new(StringComparer.Ordinal);
-            group.Add(member);
-        }
-
-        public void Remove(string key, string member)
-        {
-            if (_groups.TryGetValue(key, out SortedSet<string>? group) && group.Remove(member) && group.Count == 0)
-                _groups.Remove(key);
-        }
     }
 }

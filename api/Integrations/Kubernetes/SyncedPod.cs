@@ -1,3 +1,5 @@
+using Praetor.Core;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -14,7 +16,6 @@ internal sealed class SyncedPod
     /// <summary>In the same: what its owner may not expect.</summary>
     public const string NoteKey = "external-k8s-note";
 
-    private const int ProxyPort = 20000;
     private const int ProxyUser = 5995;
     private const int MaxTextLength = 500;
 
@@ -27,7 +28,9 @@ internal sealed class SyncedPod
 
     private readonly List<string> _faults = [];
     private readonly List<string> _notes = [];
+    private readonly List<string> _limits = [];
     private readonly Annotations _annotations;
+    private readonly bool _isRouted;
 
     /// <param name="source">The pod.</param>
     /// <param name="services">The Services that select it, by name.</param>
@@ -35,6 +38,8 @@ internal sealed class SyncedPod
     public SyncedPod(KubePod source, List<KubeService> services, SyncRules rules)
     {
         Source = source;
+        Services = [.. services.Select(static service => service.Key)];
+        _isRouted = rules.Routing == MeshRouting.Kubernetes;
         _annotations = new Annotations(source.Annotations, _faults.Add);
         if (PodIdentity.Fault(source.Account, source.Namespace) is { } nameless)
             _faults.Add(nameless);
@@ -46,11 +51,48 @@ internal sealed class SyncedPod
 
     public SyncedInstance[] Instances { get; } = [];
 
+    /// <summary>Its name in the mesh; null if it can have none.</summary>
+    public string? Name => Instances.FirstOrDefault()?.Service.Name;
+
+    /// <summary>The port that its sidecar reaches at 127.0.0.1; 0 for none.</summary>
+    public int MainPort => Instances.FirstOrDefault()?.Service.Port ?? 0;
+
+    /// <summary>False if it can never take a call from the mesh at an address of its own.</summary>
+    public bool HasRoutes => Name is not null && !Source.IsOnHostNetwork;
+
+    /// <summary>The keys of the Services that select it.</summary>
+    public string[] Services { get; }
+
     /// <summary>The key of the Service whose address leads here through the mesh, or null.</summary>
     public string? Front { get; private set; }
 
-    /// <summary>What keeps the pod out of the mesh.</summary>
-    public IEnumerable<string> Problems => _faults.Select(fault => $"the pod {Source.Key} cannot start: {fault}");
+    /// <summary>What keeps the pod out of the mesh, or some calls away from it.</summary>
+    public IEnumerable<string> Problems => _faults.Select(fault => $"the pod {Source.Key} cannot start: {fault}").Concat(_limits);
+
+    /// <summary>Returns its instances with the tags that Services give to its sidecar.</summary>
+    public SyncedInstance[] InstancesWith(IReadOnlyCollection<string> tags)
+    {
+        if (!_isRouted || Instances is not [var service, var sidecar])
+            return Instances;
+        IEnumerable<string> more = tags.Count + Services.Length == 0 ? [PodTags.Worker] : tags;
+        return [service, sidecar with { Service = sidecar.Service with { Tags = [.. sidecar.Service.Tags!, .. more] } }];
+    }
+
+    /// <summary>Returns the routes of its address, and of the ports that it has on its node.</summary>
+    public IEnumerable<string> Routes()
+    {
+        if (!HasRoutes || Source.Address is not [_, ..] address)
+            yield break;
+        yield return Source.IsRedirected ? RouteTexts.Pod(address, Name!) : RouteTexts.Direct(address, Name!, MainPort);
+        foreach ((int first, int last) in Source.OpenPorts)
+            yield return RouteTexts.Open(address, first, last);
+        foreach (HostPort port in Source.HostPorts)
+        {
+            string place = RouteTexts.Place(port.Address, port.Port);
+            yield return Source.Guards(port.Target) ? RouteTexts.Account(place, Name!)
+                : RouteTexts.Endpoint(place, address, port.Target, "");
+        }
+    }
 
     private static void Tell(Dictionary<string, string> meta, string key, List<string> sentences)
     {
@@ -58,9 +100,14 @@ internal sealed class SyncedPod
             meta[key] = text[..Math.Min(text.Length, MaxTextLength)];
     }
 
+    private static string TextOf((int First, int Last) ports) =>
+        ports.First == ports.Last ? $"{ports.First}" : $"{ports.First}:{ports.Last}";
+
     private SyncedInstance[] InstancesOf(string name, List<KubeService> services, SyncRules rules)
     {
         CheckWishes(name);
+        if (_isRouted)
+            CheckShape(services);
         KubeService? front = FrontAmong(services);
         Front = front is { ClusterIp.Length: > 0 } ? front.Key : null;
         var service = new ServiceRecord
@@ -83,17 +130,24 @@ internal sealed class SyncedPod
         ServiceUpstream[]? upstreams = null;
         _annotations.Get("connect-service-upstreams", "is no list of NAME:PORT, each with a port of its own",
             text => (upstreams = PodUpstreams.Parse(text)) is not null);
+        List<string> wishes = _isRouted ? [PodTags.Routed] : [];
+        if (_isRouted && Source.Node.Length > 0)
+            wishes.Add(PodTags.OnNode(Source.Node));
+        if (_annotations.Flag("connect-caller-is-localhost") == true)
+            wishes.Add(PodTags.Localhost);
         IEnumerable<string> idle = _annotations.Unread.Except(Source.IsRedirected ? s_ofPolicy : []);
         _notes.AddRange(idle.Select(static key => $"{Annotations.Prefix}{key} has no effect"));
         Dictionary<string, string> meta = new(service.Meta!);
         Tell(meta, FaultKey, _faults);
-        Tell(meta, NoteKey, _notes);
+        Tell(meta, NoteKey, [.. _limits, .. _notes]);
+        Tell(meta, PodTags.OpenPortsKey, Source.IsRedirected ? [.. Source.OpenPorts.Select(TextOf)] : [PodTags.AllPorts]);
         return service with
         {
             Kind = ServiceKinds.ConnectProxy,
             Id = PodIdentity.IdOf(service.Name + PodIdentity.ProxySuffix, Source.Name),
             Name = service.Name + PodIdentity.ProxySuffix,
-            Port = ProxyPort,
+            Port = RouteTexts.ProxyPort,
+            Tags = [.. service.Tags!.Where(static tag => !PodTags.IsReserved(tag)), .. wishes],
             Meta = meta,
             TaggedAddresses = front is { ClusterIp.Length: > 0, Ports: [var first, ..] }
                 ? new Dictionary<string, ServiceAddress> { ["virtual"] = new(front.ClusterIp, first.Port) }
@@ -123,13 +177,27 @@ internal sealed class SyncedPod
             text => text == name || text == Source.Account);
     }
 
-    /// <summary>Chooses the Service whose address leads to this pod through the mesh.</summary>
+    /// <summary>Finds the calls that Kubernetes would deliver, and the mesh cannot.</summary>
+    private void CheckShape(List<KubeService> services)
+    {
+        int[] taken = [RouteTexts.ProxyPort, RouteTexts.StatusPort, Source.IsRedirected ? RouteTexts.OutboundPort : 0];
+        if (Source.Ports.Concat(Source.SidePorts).FirstOrDefault(each => taken.Contains(each.Port)) is { } port)
+            _faults.Add($"a container declares the port {port.Port}, which its sidecar needs");
+        bool IsOfOtherFamily(KubeService service) => service.ClusterIp.Length > 0 && Source.Address.Length > 0
+            && Hosts.IsIPv6(service.ClusterIp) != Hosts.IsIPv6(Source.Address);
+        if (Source.IsRedirected && services.Find(IsOfOtherFamily) is { } other)
+            _limits.Add($"calls to the first address of the Service {other.Key} are refused: a sidecar has only its pod's first family");
+    }
+
+    /// <summary>Chooses the Service that has the main port. Routed by accounts, only its address leads here.</summary>
     private KubeService? FrontAmong(List<KubeService> services)
     {
         // The Service may be created after the pod, so one that is missing is no fault.
         string? asked = _annotations.Get("kubernetes-service", "is empty", static text => text.Length > 0);
         KubeService? front = services.Where(service => asked is null || service.Name == asked)
             .OrderBy(static service => service.ClusterIp.Length == 0).ThenBy(service => service.Name != Source.Account).FirstOrDefault();
+        if (_isRouted)
+            return front;
         if (front is null)
             _notes.Add($"no Service{(asked is null ? "" : " of that name")} selects this pod, so callers must name it as an upstream");
         else if (services.Find(other => other != front && other.ClusterIp.Length > 0) is { } other)
@@ -138,16 +206,14 @@ internal sealed class SyncedPod
         return front;
     }
 
-    /// <summary>Returns the one port to which the sidecar passes calls; 0 for a pod that only calls others.</summary>
+    /// <summary>Returns the main port; 0 for a pod that only calls others.</summary>
     private int PortBehind(KubeService? front)
     {
-        string? asked = _annotations.Get("connect-service-port", "is no port, by number or by name", text => NumberOf(text) > 0);
-        int port = (asked ?? front?.Ports.FirstOrDefault()?.Target) is { } target ? NumberOf(target)
+        string? asked = _annotations.Get("connect-service-port", "is no port, by number or by name", text => Source.NumberOf(text) > 0);
+        int port = (asked ?? front?.Ports.FirstOrDefault(static each => each.IsTcp)?.Target) is { } target ? Source.NumberOf(target)
             : Source.Ports.FirstOrDefault()?.Port ?? 0;
-        if (front?.Ports.Any(each => NumberOf(each.Target) != port) == true)
+        if (!_isRouted && front?.Ports.Any(each => Source.NumberOf(each.Target) != port) == true)
             _notes.Add($"calls to any port of the Service {front.Name} arrive at the port {port}");
         return port;
     }
-
-    private int NumberOf(string port) => Array.Find(Source.Ports, each => each.Name == port)?.Port ?? Annotations.PortOf(port);
 }

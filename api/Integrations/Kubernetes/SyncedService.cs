@@ -1,5 +1,6 @@
 using System.Globalization;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -70,7 +71,8 @@ internal sealed class SyncedService
     }
 
     private static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && !name.Any(char.IsControl)
-        && !name.Equals(ServiceRecord.OfServers, StringComparison.OrdinalIgnoreCase);
+        && !name.Equals(ServiceRecord.OfServers, StringComparison.OrdinalIgnoreCase)
+        && !name.Equals(RouteTexts.Service, StringComparison.OrdinalIgnoreCase);
 
     private int? Named(string name) => Array.Find(Source.Ports, port => port.Name == name)?.Port;
 

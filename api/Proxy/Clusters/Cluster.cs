@@ -111,12 +111,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
     public Instance? Pick(ulong? hash, IPEndPoint? original)
     {
         if (Plan.IsOriginalDestination && original is not null)
-        {
-            var once = new Instance(this, new PlanEndpoint(original.Address.ToString(), original.Port, IsHealthy: true, Weight: 1));
-            once.Remove();
-            return once;
-        }
-
+            return Once(original);
         if (TryPick(hash) is { } instance)
             return instance;
         // An update may be half done, so a refusal needs a second look under its lock.
@@ -130,6 +125,16 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
         (_members is [var first, ..] ? first : this).Calls.Add(Outcome.Failed);
         NoteError("no healthy upstream", TroubleCause.Instances);
         return null;
+    }
+
+    /// <summary>Returns an instance for one call, which is none of the endpoints.</summary>
+    /// <param name="target">Its address.</param>
+    /// <param name="tls">Takes the place of the cluster's. Optional.</param>
+    public Instance Once(IPEndPoint target, ClientTls? tls = null)
+    {
+        var once = new Instance(this, new PlanEndpoint(target.Address.ToString(), target.Port, IsHealthy: true, Weight: 1)) { Tls = tls };
+        once.Remove();
+        return once;
     }
 
     /// <summary>Counts the outcome of a connect or a request for passive health.</summary>

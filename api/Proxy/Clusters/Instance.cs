@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using Praetor.Api.Proxy.Http1;
 using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Security;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
@@ -38,6 +39,9 @@ internal sealed class Instance
     public string? HostName { get; }
 
     public ulong Hash { get; }
+
+    /// <summary>Takes the place of the cluster's. Optional.</summary>
+    public ClientTls? Tls { private get; init; }
 
     public ErrorRecord Errors { get; } = new();
 
@@ -81,17 +85,17 @@ internal sealed class Instance
         {
             try
             {
-                link = await Link.DialAsync(Endpoint.Address, Endpoint.Port, Cluster.UseEventLoops, either.Token).ConfigureAwait(false);
+                link = await DialAsync(Endpoint.Address, either.Token).ConfigureAwait(false);
             }
             catch (SocketException) when (Cluster.Plan.SecondAddress is { Length: > 0 } second)
             {
-                link = await Link.DialAsync(second, Endpoint.Port, Cluster.UseEventLoops, either.Token).ConfigureAwait(false);
+                link = await DialAsync(second, either.Token).ConfigureAwait(false);
             }
 
             if (Endpoint.Port > 0)
                 link.Socket.NoDelay = true;
             Cluster.DeadPeers.Watch(link, link.Socket.RemoteEndPoint);
-            if (Cluster.Tls is { } tls)
+            if ((Tls ?? Cluster.Tls) is { } tls)
                 await tls.ConnectAsync(link, http, either.Token).ConfigureAwait(false);
             Cluster.Stats.Connections.Add(1);
             return link;
@@ -102,12 +106,24 @@ internal sealed class Instance
             cancellation.ThrowIfCancellationRequested();
             Cluster.Stats.ConnectFailures.Add(1);
             if (late.Reason != Expiry.None)
-                throw new UpstreamException(Failure.ConnectTimeout, "connection timeout");
+                throw new UpstreamException(Failure.ConnectTimeout, "connection timeout") { IsOfHandshake = link is not null };
             throw new UpstreamException(Failure.Connect, error.Message, error as AuthenticationException)
             {
+                IsOfHandshake = link is not null,
                 IsUnresolved =
                     error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData },
             };
         }
+    }
+
+    private Task<Link> DialAsync(string host, CancellationToken cancellation)
+    {
+        if (Cluster.Plan.SourceAddress.Length == 0 || !IPAddress.TryParse(host, out IPAddress? target))
+            return Link.DialAsync(host, Endpoint.Port, Cluster.UseEventLoops, cancellation);
+        IPAddress source = IPAddress.Parse(Cluster.Plan.SourceAddress);
+        IPAddress from = source.AddressFamily == target.AddressFamily ? source
+            : target.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Parse(PlanCluster.OtherLoopback)
+            : throw new SocketException((int)SocketError.AddressNotAvailable);
+        return Link.DialAsync(new IPEndPoint(target, Endpoint.Port), from, Cluster.UseEventLoops, cancellation);
     }
 }

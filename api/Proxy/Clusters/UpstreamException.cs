@@ -29,8 +29,11 @@ internal sealed class UpstreamException(Failure failure, string message, Authent
     /// <summary>True if the connection has ended within the handshake, without an objection from either side.</summary>
     public bool IsHandshakeCut => ofTls?.InnerException is IOException;
 
+    /// <summary>True if the instance has accepted the connection, and TLS has then failed or taken too long.</summary>
+    public bool IsOfHandshake { get; init; }
+
     /// <summary>True if the host name of the instance does not resolve.</summary>
     public bool IsUnresolved { get; init; }
 
-    public UpstreamException Copy() => new(failure, Message, ofTls) { IsUnresolved = IsUnresolved };
+    public UpstreamException Copy() => new(failure, Message, ofTls) { IsUnresolved = IsUnresolved, IsOfHandshake = IsOfHandshake };
 }

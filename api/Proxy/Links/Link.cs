@@ -30,15 +30,15 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
     public static async Task<Link> DialAsync(string host, int port, bool useLoops, CancellationToken cancellation)
     {
         if (port == 0)
-            return await DialAsync(new UnixDomainSocketEndPoint(host), useLoops, cancellation).ConfigureAwait(false);
+            return await DialAsync(new UnixDomainSocketEndPoint(host), null, useLoops, cancellation).ConfigureAwait(false);
         if (SystemResolver.AddressOf(host) is { } literal)
-            return await DialAsync(new IPEndPoint(literal, port), useLoops, cancellation).ConfigureAwait(false);
+            return await DialAsync(new IPEndPoint(literal, port), null, useLoops, cancellation).ConfigureAwait(false);
         var failure = new SocketException((int)SocketError.HostNotFound);
         foreach (IPAddress address in await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false))
         {
             try
             {
-                return await DialAsync(new IPEndPoint(address, port), useLoops, cancellation).ConfigureAwait(false);
+                return await DialAsync(new IPEndPoint(address, port), null, useLoops, cancellation).ConfigureAwait(false);
             }
             catch (SocketException error)
             {
@@ -47,6 +47,25 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
         }
 
         throw failure;
+    }
+
+    /// <summary>Connects to an address. The kernel chooses the own one, unless <paramref name="from"/> is given.</summary>
+    public static async Task<Link> DialAsync(EndPoint target, IPAddress? from, bool useLoops, CancellationToken cancellation)
+    {
+        if (useLoops && await LoopStream.ConnectAsync(target, cancellation, from).ConfigureAwait(false) is { } stream)
+            return new Link(stream.Socket, stream);
+        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            BoundSocket.SetSharedSource(socket, from);
+            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
+            return new Link(socket, null);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     /// <summary>True for the errors that a peer or a time-out can cause.</summary>
@@ -174,21 +193,4 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
 
     /// <summary>Closes the connection. A buffer is left to the collector, because a write to another link may still use it.</summary>
     public void Dispose() => _stream.Dispose();
-
-    private static async Task<Link> DialAsync(EndPoint target, bool useLoops, CancellationToken cancellation)
-    {
-        if (useLoops && await LoopStream.ConnectAsync(target, cancellation).ConfigureAwait(false) is { } stream)
-            return new Link(stream.Socket, stream);
-        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
-            return new Link(socket, null);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 }

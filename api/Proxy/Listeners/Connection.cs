@@ -60,6 +60,9 @@ internal sealed class Connection : IDisposable
     /// <summary>That of the newest plan, so that each request meets the current intentions and routes (dataplane 11.4).</summary>
     public Entrance? Entrance => _entrance;
 
+    /// <summary>Null unless routes of pods decide where it goes.</summary>
+    public PodRouter? Router => _entrance?.Plan.Pod is null ? null : _listener.Rules.Pods;
+
     /// <summary>Completes at the start of a drain.</summary>
     public Task Draining => _drain.Task;
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Observing;
@@ -92,7 +93,8 @@ internal sealed class Entrance
     public bool IsPublicTls => Plan is { Tls.RequiresClient: false, ServerNames.Count: 0 };
 
     /// <summary>Tests the conditions that are known without a byte from the client.</summary>
-    public bool FitsAddresses(Connection connection) => (Plan.DestinationPort == 0 || Plan.DestinationPort == connection.Destination?.Port)
+    public bool FitsAddresses(Connection connection) => Plan is { Pod: null, ServicePort.Length: 0 }
+        && (Plan.DestinationPort == 0 || Plan.DestinationPort == connection.Destination?.Port)
         && (_addresses.Count == 0 || (connection.Destination is { } destination && _addresses.Contains(destination.Address)))
         && (_sources.Length == 0 || IsIn(_sources, connection.Source));
 
@@ -102,6 +104,19 @@ internal sealed class Entrance
 
     /// <summary>Returns where a TCP session goes; null if the plan has no such cluster.</summary>
     public Cluster? ClusterFor(string? serverName) => _byServerName is null ? _cluster : _byServerName.GetValueOrDefault(serverName ?? "");
+
+    /// <summary>Returns the address for a cluster that has no endpoints of its own; null if the connection names none.</summary>
+    public IPEndPoint? DestinationOf(Connection connection)
+    {
+        if (!Plan.TakesPortFromServerName)
+            return connection.OriginalDestination;
+        // A port has one spelling, or the main one could be reached past its own entrance.
+        string name = connection.ServerName ?? "";
+        return ushort.TryParse(name.Split('.')[0], CultureInfo.InvariantCulture, out ushort port) && port > 0
+            && name.Equals($"{port}{Plan.ServerNames[0][1..]}", StringComparison.OrdinalIgnoreCase) && connection.Destination is { } own
+            ? new IPEndPoint(own.Address, port)
+            : null;
+    }
 
     public static bool IsIn(IPNetwork?[] networks, IPEndPoint? client)
     {

@@ -10,17 +10,24 @@ internal sealed record ListenerRules(PlanListener Plan, Entrance[] Entrances, Ac
     /// <summary>Where it listens. Listeners of two plans with the same place share one socket.</summary>
     public string Place => Plan.SocketPath.Length > 0 ? Plan.SocketPath : Plan.Port == 0 ? Plan.Name : $"{Plan.Address}:{Plan.Port}";
 
+    /// <summary>Set for the calls of a pod that follows routes. What it knows goes before all conditions of entrances.</summary>
+    public PodRouter? Pods { get; init; }
+
     /// <summary>True if the server name decides. Only then may the proxy wait for the client, because in some protocols the server speaks first.</summary>
-    public bool NeedsServerName(Connection connection) => Array.Find(Entrances, entrance => entrance.FitsAddresses(connection)) is { } first
-        && (first.Plan.IsByServerName || first.Plan.ServerNames.Count > 0 || (first.IsPublicTls && Entrances.Length > 1));
+    public bool NeedsServerName(Connection connection) =>
+        Array.Find(Entrances, entrance => entrance.FitsAddresses(connection)) is { } first
+        && (first.Plan.IsByServerName || first.Plan.ServerNames.Count > 0 || (first.IsPublicTls && Entrances.Length > 1))
+        && Pods?.EntranceFor(connection.OriginalDestination) is null;
 
     /// <summary>True if the client may be a plain one, which waits for the server.</summary>
     public bool IsAtSharedPort(Connection connection) =>
-        Array.Exists(Entrances, entrance => Plan.SharesPort(entrance.Plan) && entrance.FitsAddresses(connection));
+        Array.Exists(Entrances, each => (Plan.SharesPort(each.Plan) || IsPlainInto(each)) && each.FitsAddresses(connection));
 
     /// <summary>Returns the entrance of a connection; null for none.</summary>
     public Entrance? Find(Connection connection)
     {
+        if (Pods?.EntranceFor(connection.OriginalDestination) is { } routed)
+            return routed;
         Func<string, bool> fits = pattern => HostRoutes.Fits(connection.ServerName, pattern);
         Entrance? first = Array.Find(Entrances, entrance => entrance.FitsAddresses(connection) && (entrance.Plan.ServerNames.Count == 0 || entrance.Plan.ServerNames.Any(fits)));
         if (first?.LacksPort(connection.ServerName) == true)
@@ -34,4 +41,7 @@ internal sealed record ListenerRules(PlanListener Plan, Entrance[] Entrances, Ac
             ?? Array.Find(given, entrance => entrance.Tls!.Credential!.HostNames.Any(fits))
             ?? offers.Except(given).FirstOrDefault() ?? first;
     }
+
+    /// <summary>True for the entrance of plain callers to the other ports of a permissive pod.</summary>
+    private bool IsPlainInto(Entrance entrance) => Plan is { IsInbound: true, IsTransparent: true } && entrance.Tls is null;
 }

@@ -2,6 +2,7 @@ using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy.Listeners;
@@ -13,7 +14,24 @@ internal static class TcpSession
 
     private static readonly TimeSpan s_undelivered = ProxyLimits.Connect + TimeSpan.FromSeconds(1);
 
-    public static async Task RunAsync(Connection connection)
+    /// <summary>The pauses after failed handshakes, while routes may lag behind Kubernetes.</summary>
+    private static readonly int[] s_pausesMs = [50, 150, 400, 900];
+
+    public static Task RunAsync(Connection connection) =>
+        connection.Router is null ? TryAsync(connection, mayRepeat: false) : RunByRoutesAsync(connection);
+
+    /// <summary>Kubernetes may choose a pod that routes do not have yet. No byte of the client leaves before the handshake.</summary>
+    private static async Task RunByRoutesAsync(Connection connection)
+    {
+        TimeProvider time = connection.Services.Time;
+        long begun = time.GetTimestamp();
+        bool MayRepeat(int tries) => tries < s_pausesMs.Length && time.GetElapsedTime(begun) < ProxyLimits.Connect;
+        for (int tries = 0; !await TryAsync(connection, MayRepeat(tries)).ConfigureAwait(false); tries++)
+            await time.Delay(TimeSpan.FromMilliseconds(s_pausesMs[tries]), connection.Watchdog.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns false if a handshake has failed that may be repeated.</summary>
+    private static async Task<bool> TryAsync(Connection connection, bool mayRepeat)
     {
         var record = new CallRecord(connection, null);
         Instance? instance = Admit(connection, record);
@@ -23,13 +41,19 @@ internal static class TcpSession
         try
         {
             if (instance is null)
-                return;
+                return true;
             connection.Watchdog.Watch(idle.Nanoseconds > 0 ? ProxyLimits.Of(idle.Nanoseconds, default) : ProxyLimits.Never);
             using Link upstream = await ConnectAsync().ConfigureAwait(false);
             instance.Cluster.Report(instance, isSuccess: true);
             instance.Cluster.Calls.Add(Outcome.Good);
             record.UpstreamSource = upstream.Socket.LocalEndPoint;
             await Tunnel.RunAsync(connection.Link, upstream, connection.Watchdog, Received, Sent).ConfigureAwait(false);
+        }
+        catch (UpstreamException error) when (mayRepeat && error.IsOfHandshake)
+        {
+            record.Flags = "UF";
+            record.TlsFailure = error.TlsReason;
+            return false;
         }
         catch (UpstreamException error)
         {
@@ -45,6 +69,8 @@ internal static class TcpSession
             instance?.Leave();
             connection.Entrance!.Log?.Write(record);
         }
+
+        return true;
 
         // Takes another instance of the same cluster for one whose host name does not resolve.
         async Task<Link> ConnectAsync()
@@ -102,8 +128,10 @@ internal static class TcpSession
         }
 
         Cluster? cluster = entrance.ClusterFor(connection.ServerName);
-        record.Cluster = cluster?.Plan.Name;
-        if (cluster?.Pick(null, connection.OriginalDestination) is not { } instance)
+        Instance? instance = entrance.Plan.Pod is null ? cluster?.Pick(null, entrance.DestinationOf(connection))
+            : connection.Router?.Pick(connection.Destination!);
+        record.Cluster = (entrance.Plan.Pod is null ? cluster : instance?.Cluster)?.Plan.Name;
+        if (instance is null)
         {
             entrance.Stats.NoRoute.Add(1);
             record.Flags = (cluster is null ? Answer.NoRoute : Answer.NoInstance).Flags;

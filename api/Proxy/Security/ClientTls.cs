@@ -18,6 +18,9 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
     private readonly CipherSuitesPolicy? _suites = TlsVersions.SuitesOf(plan.Versions);
     private volatile Files? _files;
 
+    /// <summary>Returns TLS with the same certificate and roots, for another server.</summary>
+    public ClientTls For(Func<PlanClientTls, PlanClientTls> change) => new(change(plan), credential, trust);
+
     /// <summary>Does the handshake, for a version of HTTP or without one for the bytes of a program.</summary>
     /// <exception cref="AuthenticationException">It failed, or the server is not the expected one.</exception>
     public async Task ConnectAsync(Link link, Version? http, CancellationToken cancellation)

@@ -122,6 +122,9 @@ public enum SymptomKind : byte
 
     /// <summary>A Docker check of the node has outlasted its timeout, and still runs. The detail says which.</summary>
     OverdueCheck = 39,
+
+    /// <summary>The node syncs a mesh for pods that keeps the routing of 0.5.0.</summary>
+    AccountRouting = 40,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

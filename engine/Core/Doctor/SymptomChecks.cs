@@ -155,6 +155,12 @@ internal static class SymptomChecks
                 found.Warn(Topics.Kubernetes, node, $"The catalog sync has a problem: {symptom.Detail.TrimEnd('.')}.",
                     "Correct the Service or the pod, or the rights of the sync. Other services are not affected.");
                 break;
+            case SymptomKind.AccountRouting:
+                found.Add(false, Topics.Kubernetes, node,
+                    "The mesh for pods routes by service accounts, as in 0.5.0. So a call can reach the wrong pod or port.",
+                    "Follow Guides/kubernetes-mesh.md to set the chart's mesh.routing to kubernetes. To stay, set it to accounts.",
+                    isNote: true);
+                break;
             case SymptomKind.ReplacedToken:
                 found.Warn(Topics.Tokens, [], $"A token that the servers' Secret has replaced still works: {symptom.Detail}.",
                     "A restore brings such a token back. When no pod or host uses it any more, run `praetor acl token delete -id=ID`.");

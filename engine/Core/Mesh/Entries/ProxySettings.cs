@@ -126,7 +126,7 @@ public sealed partial class PassiveHealthCheck : IDocument
     /// The largest share of the instances that may be ejected at once, in percent from 0 to 100. With the default, a service with fewer
     /// than ten instances never has one ejected, so raise it for small services. For a service of a peer it is always 100.
     /// </summary>
-    [Field(Default = "10")] public long? MaxEjectionPercent { get; private set; }
+    [Field(Default = "10")] public long? MaxEjectionPercent { get; internal set; }
 
     /// <summary>
     /// How long a first ejection lasts. For an instance that keeps failing, the time is multiplied by the number of its ejections, up to

@@ -6,6 +6,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -197,6 +198,8 @@ public sealed class CallExplainer
             Hinder($"{_call.Source} has no proxy in the mesh{AsFarAsVisible}");
         else if (!proxies.Any(proxy => Leads(proxy.Service)))
             Hinder($"no proxy of {_call.Source} has an upstream {_call.FullDestination}, and none is in transparent mode");
+        else if (IsToItself && !_proxies.Exists(LeadsToItself))
+            Hinder($"a transparent proxy does not lead to its own service, unless Kubernetes routes: {_call.Source} needs an upstream");
         return (_call.SourcePeer.Length > 0 || !IsClosed(_call.Source)) && _obstacles.Count == 0;
     }
 
@@ -228,6 +231,10 @@ public sealed class CallExplainer
 
     private bool Leads(ServiceRecord proxy) => proxy.ConnectNative || new CentralConfig(proxy, _root.ConfigEntries).Proxy.Mode == CentralConfig.Transparent
         || UpstreamOf(proxy) is not null;
+
+    private bool IsToItself => _call.FullDestination.Equals(_call.Source, StringComparison.OrdinalIgnoreCase) && _proxies.Count > 0;
+
+    private bool LeadsToItself(ServiceRecord proxy) => UpstreamOf(proxy) is not null || PodTags.Has(proxy, PodTags.Routed);
 
     /// <summary>Of several, one to this datacenter counts.</summary>
     private ServiceUpstream? UpstreamOf(ServiceRecord proxy)
@@ -275,6 +282,8 @@ public sealed class CallExplainer
         string changed = request is null || request.Line == $"{_call.Method} {_call.Path}" ? "" : $" (it gets {request.Line})";
         if (!isAllowed && reason.Length > 0)
             Hinder($"{called} does not allow {_call.FullSource}: {reason}{changed}");
+        if (!isAllowed && PodTags.OpenPortsOf(_root.Catalog.EndpointsOf(called)) is { } open)
+            Hinder($"but pods of {called} take plain calls from anybody, past their sidecars, at these ports: {open}");
         if (doubt.Length > 0)
             Hinder($"whether {called} allows {_call.FullSource} {doubt}");
         bool hasWay = (isHealthy || IsRemote(target)) && !isClosed && request is not { Status: > 0 };

@@ -1,6 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
@@ -23,6 +24,9 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
 
     /// <summary>The named port that is called at each target, in lower case; empty for the default one.</summary>
     public string Port { get; init; } = "";
+
+    /// <summary>The port of a Service in Kubernetes to whose endpoints the chain's own service is limited. Optional.</summary>
+    public string ServicePort { get; init; } = "";
 
     /// <summary>Returns the entrance for the chain, and adds its clusters.</summary>
     public PlanEntrance Entrance()
@@ -101,6 +105,7 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
     {
         string name = target.Name.Peer.Length > 0 ? builder.Peers.Find(target.Name).Cluster : target.ClusterName;
         name = Port.Length > 0 ? $"port~{Port}~{name}" : name;
+        name = ServicePort.Length > 0 ? $"k8s~{ServicePort}~{name}" : name;
         return IsExported ? $"exported~{name}" : chain.CustomizationHash.Length > 0 ? $"{chain.CustomizationHash}~{name}" : name;
     }
 
@@ -144,10 +149,15 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         if (IsExported)
             tls = DiscoveryChain.HasRequests(chain.Protocol) ? tls with { Certificate = MeshGatewayPlanner.Certificate } : null;
         if (target.Name.Datacenter == builder.Request.Datacenter)
-            return cluster with { Source = new ServiceEndpoints(target.Name.Service, target.Subset), Tls = tls };
+            return cluster with { Source = SourceOf(target), Tls = tls };
         var remote = new PlanRemote(target.Name.Datacenter, target.Name.Service, target.Subset, target.MeshGatewayMode);
         return cluster with { Source = target.MeshGatewayMode == "local" ? new MeshGatewayEndpoints() : null, Remote = remote, Tls = tls };
     }
+
+    private EndpointSource SourceOf(ChainTarget target) =>
+        ServicePort.Length > 0 && target.Name.Service.Equals(chain.Service, StringComparison.OrdinalIgnoreCase)
+            ? new ServicePortEndpoints(target.Name.Service, ServicePort, target.Subset)
+            : new ServiceEndpoints(target.Name.Service, target.Subset);
 
     /// <summary>Only sidecars that have the port are endpoints: any other would take the call for one to its default port.</summary>
     private PlanCluster ToPort(PlanCluster cluster, ChainTarget target)

@@ -1,5 +1,6 @@
 using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State.Catalog;
 
@@ -14,7 +15,7 @@ internal static class EndpointPlans
     /// <param name="view">The instances. Optional.</param>
     /// <param name="subset">The subset; null for all.</param>
     public static EndpointSet Of(ServiceView? view, ResolverSubset? subset) => Shared(
-        view, $"endpoints {subset?.OnlyPassing} {subset?.Filter}", all => Select(all, subset), subset);
+        view, $"endpoints {subset?.OnlyPassing} {subset?.Filter}", all => Select(all, subset), each => Of(each, subset));
 
     /// <summary>Returns the endpoints of the terminating gateways among instances. They lead to all subsets of a service, and select the instances themselves.</summary>
     public static EndpointSet OfGateways(ServiceView? view) =>
@@ -29,11 +30,12 @@ internal static class EndpointPlans
     {
         // The entry was validated, so the filter compiles. If another release wrote it, no instance is better than a wrong one.
         Filter.TryCompile(subset?.Filter ?? "", CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out _, regexes);
-        return view.Instances.Where(instance => IsGateway(instance) || filter?.Matches(instance) == true);
+        return WithoutWorkers(view.Instances.Where(instance => IsGateway(instance) || filter?.Matches(instance) == true));
     }
 
-    private static EndpointSet Shared(
-        ServiceView? view, string key, Func<ServiceView, IEnumerable<ServiceInstance>> select, ResolverSubset? subset = null)
+    /// <summary>Returns a set that is kept with the instances.</summary>
+    public static EndpointSet Shared(ServiceView? view, string key, Func<ServiceView, IEnumerable<ServiceInstance>> select,
+        Converter<ServiceInstance, PlanEndpoint>? make = null)
     {
         // An endpoint with its address, and the names of its node and instance.
         const int EndpointBytes = 200;
@@ -41,8 +43,28 @@ internal static class EndpointPlans
             return EndpointSet.Empty;
         if (view.Derived.FindCounted<EndpointSet>(key) is { } kept)
             return kept;
-        EndpointSet set = EndpointSet.Of(select(view), each => Of(each, subset));
+        EndpointSet set = EndpointSet.Of(select(view), make ?? (static each => Of(each, null)));
         return view.Derived.KeepCounted(key, set, view.Budget, (long)EndpointBytes * set.Count);
+    }
+
+    /// <summary>Pods that no Service selects get the calls to their account only if it has no others (kubernetes 6.4).</summary>
+    private static IEnumerable<ServiceInstance> WithoutWorkers(IEnumerable<ServiceInstance> instances)
+    {
+        List<ServiceInstance>? workers = [];
+        foreach (ServiceInstance instance in instances)
+        {
+            if (PodTags.Has(instance.Service, PodTags.Worker))
+            {
+                workers?.Add(instance);
+                continue;
+            }
+
+            workers = null;
+            yield return instance;
+        }
+
+        foreach (ServiceInstance worker in workers ?? [])
+            yield return worker;
     }
 
     private static bool IsGateway(ServiceInstance instance) => instance.Service.Kind == ServiceKinds.TerminatingGateway;

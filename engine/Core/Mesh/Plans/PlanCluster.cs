@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans.Sets;
 
@@ -14,6 +15,12 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
     /// <summary>Begins the name of a cluster whose instances are dialed directly, by their own addresses.</summary>
     public const string DirectPrefix = "passthrough~";
 
+    /// <summary>The cluster of a transparent sidecar for calls that leave the mesh.</summary>
+    public const string Passthrough = "original-destination";
+
+    /// <summary>Takes the place of a <see cref="SourceAddress"/> that is unknown, or of the other family.</summary>
+    public const string OtherLoopback = "127.0.0.6";
+
     /// <summary>tcp, http, http2 or grpc.</summary>
     [Field(FieldStyle.Shown)] public string Protocol { get; init; } = "tcp";
 
@@ -25,6 +32,9 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
 
     /// <summary>For a local service: the address that is tried, with the same port, if its endpoint fails (mesh 6.1). Optional.</summary>
     public string SecondAddress { get; init; } = "";
+
+    /// <summary>For a service on loopback: the address from which it is called, so that no caller is localhost. Optional.</summary>
+    public string SourceAddress { get; init; } = "";
 
     /// <summary>Name of the prepared query that finds the instances. Optional.</summary>
     public string Query { get; init; } = "";
@@ -78,6 +88,9 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
 
     /// <summary>Set by planners in place of <see cref="Endpoints"/>, if these follow the catalog. Finished plans have none.</summary>
     internal EndpointSource? Source { get; init; }
+
+    internal static PlanCluster ToOriginalDestination(string name) =>
+        new(name) { IsOriginalDestination = true, ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs };
 }
 
 /// <summary>Instances in another datacenter (dataplane 5.6).</summary>
@@ -110,7 +123,7 @@ public sealed record PlanClientTls(string ServerName, string Certificate, IReadO
 }
 
 /// <summary>An instance.</summary>
-/// <param name="Address">IP address or host name; the path of a Unix socket if the port is 0.</param>
+/// <param name="Address">IP address or host name; if the port is 0, the path of a Unix socket, or a route of pods.</param>
 /// <param name="Port">Port.</param>
 /// <param name="IsHealthy">False if it gets no traffic.</param>
 /// <param name="Weight">1 to 128.</param>

@@ -4,6 +4,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -13,7 +14,7 @@ namespace Praetor.Core.Mesh.Plans;
 [JsonRecords(
     typeof(ProxyPlan), typeof(PlanPeer), typeof(PlanEntrance), typeof(PlanServerTls), typeof(PlanAccess), typeof(PlanHost),
     typeof(PlanRoute), typeof(PlanShare), typeof(PlanCluster), typeof(PlanRemote), typeof(PlanClientTls), typeof(PlanEndpoint),
-    typeof(PlanEnvoy), typeof(PlanUpstream), typeof(PlanCalled), typeof(PlanRedirected), typeof(PlanCertificateFiles))]
+    typeof(PlanEnvoy), typeof(PlanUpstream), typeof(PlanCalled), typeof(PlanRedirected), typeof(PlanCertificateFiles), typeof(PlanPod))]
 public static partial class PlanJson
 {
     /// <summary>Writes a plan as an object.</summary>

@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -145,6 +146,15 @@ public sealed record PlanEntrance
     /// <summary>Where clients may come from: IP addresses, or networks such as <c>127.0.0.0/8</c>.</summary>
     public IReadOnlyList<string> Sources { get; init; } = [];
 
+    /// <summary>If set, it takes the connections whose destination <see cref="PodRoutes"/> know, and no others.</summary>
+    public PlanPod? Pod { get; init; }
+
+    /// <summary>If set, it takes the connections that <see cref="PodRoutes"/> lead to this port of a Service, and no others.</summary>
+    public string ServicePort { get; init; } = "";
+
+    /// <summary>True if it leaves these to Kubernetes where that chooses by a policy.</summary>
+    public bool YieldsToPolicy { get; init; }
+
     /// <summary>The service of an ingress gateway that has this entrance to itself. Optional.</summary>
     public string Service { get; init; } = "";
 
@@ -171,6 +181,9 @@ public sealed record PlanEntrance
 
     /// <summary>True if the server name is the name of the cluster.</summary>
     [Field("ByServerName")] public bool IsByServerName { get; init; }
+
+    /// <summary>True if the server name begins with a port, which takes the place of the one that was dialed.</summary>
+    public bool TakesPortFromServerName { get; init; }
 
     /// <summary>Where requests go, by their host. Null for connections without requests.</summary>
     public IReadOnlyList<PlanHost>? Hosts { get; init; }

@@ -22,6 +22,9 @@ public sealed record PlanRequest(string Node, string Id, string Datacenter, bool
     /// <summary>True if the proxy is an Envoy. Its plan has <see cref="ProxyPlan.Envoy"/>, and extensions close nothing.</summary>
     public bool IsForEnvoy { get; init; }
 
+    /// <summary>True for the sidecar of a pod, from 0.6.0 on. It is a process of its own, and follows routes (kubernetes 6.4).</summary>
+    public bool IsForPod { get; init; }
+
     /// <summary>True on the thread that serves all views. A regular expression could hold it for seconds.</summary>
     internal bool RefusesSlowFilters { get; init; }
 

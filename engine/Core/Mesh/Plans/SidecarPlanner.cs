@@ -1,5 +1,6 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Peering;
@@ -45,18 +46,25 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
     {
         builder.Add(LocalCluster(LocalApp, _proxy.LocalServicePort, _proxy.LocalServiceSocketPath));
         int port = _config.BindPort > 0 ? (int)_config.BindPort : registration.Port;
+        var listener = new PlanListener("public_listener", address, port)
+        {
+            IsInbound = true,
+            MaxConnections = _config.MaxInboundConnections,
+            Entrances = [],
+        };
+        if (builder.Envoy is null && PodTags.Has(registration, PodTags.Routed))
+        {
+            builder.Add(builder.Placed(new RoutedListener(builder, central, service, FromMesh(LocalApp)).Complete(listener)));
+            return;
+        }
+
         // Connections that were redirected from the service's own port may come without TLS.
         bool isPermissive = _proxy.Mode == CentralConfig.Transparent && central.MutualTlsMode == "permissive" && _proxy.LocalServicePort > 0;
         PlanEntrance[] entrances = isPermissive
             ? [new PlanEntrance { DestinationPort = _proxy.LocalServicePort, Cluster = LocalApp }, .. ToPorts(port), FromMesh(LocalApp)]
             : [.. ToPorts(0), FromMesh(LocalApp)];
-        builder.Add(builder.Placed(new PlanListener("public_listener", address, port)
-        {
-            IsInbound = true,
-            IsTransparent = isPermissive,
-            MaxConnections = _config.MaxInboundConnections,
-            Entrances = [.. DialedDirectly(entrances), .. entrances],
-        }));
+        listener = listener with { IsTransparent = isPermissive, Entrances = [.. DialedDirectly(entrances), .. entrances] };
+        builder.Add(builder.Placed(listener));
     }
 
     /// <summary>Sidecars that dial this instance arrive at the ports for plain connections. Their server name tells them apart.</summary>
@@ -111,7 +119,13 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         Protocol = Protocol,
         ConnectTimeoutNs = _config.LocalConnectTimeoutMs > 0 ? _config.LocalConnectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs,
         Endpoints = [socket.Length > 0 ? new PlanEndpoint(socket, 0, true, 1) : new PlanEndpoint(LocalAddress, port, true, 1)],
-        SecondAddress = builder.IsDualStack && _proxy.LocalServiceAddress.Length + socket.Length == 0 ? Hosts.Loopback6 : "",
+        SecondAddress = _proxy.LocalServiceAddress.Length + socket.Length > 0 ? ""
+            : builder.IsDualStack ? Hosts.Loopback6
+            : builder.Request.IsForPod ? registration.Address
+            : "",
+        SourceAddress = builder.Request.IsForPod && !PodTags.Has(registration, PodTags.Localhost)
+            ? Texts.FirstOf(registration.Address, PlanCluster.OtherLoopback)
+            : "",
     };
 
     /// <summary>Paths that everyone may call without TLS, each on a port of its own.</summary>

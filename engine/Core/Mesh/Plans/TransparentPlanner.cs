@@ -3,6 +3,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
@@ -12,16 +13,18 @@ namespace Praetor.Core.Mesh.Plans;
 /// <summary>Plans the listener of a sidecar to which all outgoing connections are redirected (dataplane 6.3).</summary>
 internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig central, string service)
 {
-    private const string OriginalDestination = "original-destination";
     private const int DefaultPort = 15001;
 
     private readonly List<PlanEntrance> _entrances = [];
+    private readonly bool _followsRoutes = RoutedPlanner.Applies(builder);
 
     /// <summary>Adds the listener.</summary>
     /// <param name="explicitly">Services with a listener of their own.</param>
     public void AddListener(IReadOnlySet<string> explicitly)
     {
         string[] callable = [.. builder.CallableBy(service)];
+        if (_followsRoutes)
+            _entrances.AddRange(new RoutedPlanner(builder, central, service).Entrances(callable));
         foreach (string name in callable)
         {
             if (explicitly.Contains(name) || string.Equals(name, service, StringComparison.OrdinalIgnoreCase))
@@ -42,8 +45,8 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         AddDestinations(callable);
         if (builder.Mesh?.TransparentProxy?.MeshDestinationsOnly != true)
         {
-            builder.Add(new PlanCluster(OriginalDestination) { IsOriginalDestination = true, ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs });
-            _entrances.Add(new PlanEntrance { Cluster = OriginalDestination });
+            builder.Add(PlanCluster.ToOriginalDestination(PlanCluster.Passthrough));
+            _entrances.Add(new PlanEntrance { Cluster = PlanCluster.Passthrough });
         }
 
         int port = central.Proxy.TransparentProxy is { OutboundListenerPort: > 0 } given ? given.OutboundListenerPort : DefaultPort;
@@ -55,13 +58,18 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         CallSettings settings = central.CallsTo(new ServiceUpstream { DestinationName = address.Service });
         if (builder.Compile(address.Service, "", settings.Overrides) is not { } chain)
             return;
-        string[] tagged = (builder.AboutEndpoints(address.Service, TaggedAddresses) as Sequence<string>)?.Items ?? [];
+        // Routes have the addresses of such pods and of their Services.
+        bool hasRoutes = _followsRoutes && RoutedPlanner.ServicePortsOf(builder, address.Service) is not null;
+        string[] tagged = hasRoutes ? [] : (builder.AboutEndpoints(address.Service, TaggedAddresses) as Sequence<string>)?.Items ?? [];
         string[] all = [.. Own(address), .. address.Manual.Union(tagged.Where(each => MayBeClaimed(each, address.Ranges)))];
         var plans = new ChainPlans(builder, chain, service, settings.Known.Limits, settings.Known.PassiveHealthCheck);
         _entrances.Add(plans.Entrance() with { Addresses = all });
         builder.Envoy?.AddRedirected(address.Address, address.Service, hasRules: !chain.IsDefault);
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
-            AddDirect(target);
+        {
+            if (!hasRoutes)
+                AddDirect(target);
+        }
     }
 
     private string[] Own(VirtualIp address) => builder.IsDualStack ? [address.Address, address.Address6] : [address.Address];
@@ -90,10 +98,8 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         if (addresses.Length == 0 || !builder.MayRead(target.Name.Service))
             return;
         string cluster = PlanCluster.DirectPrefix + target.ClusterName;
-        builder.Add(new PlanCluster(cluster)
+        builder.Add(PlanCluster.ToOriginalDestination(cluster) with
         {
-            IsOriginalDestination = true,
-            ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs,
             Tls = builder.TlsIntoMesh(target.Sni, service, builder.IdentityOf(target.Name.Service, target.Name.Datacenter)),
         });
         _entrances.Add(new PlanEntrance { Addresses = addresses, Cluster = cluster });

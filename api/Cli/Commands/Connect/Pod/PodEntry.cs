@@ -37,7 +37,7 @@ internal sealed class PodEntry(string service, string pod, DatacenterCall ask)
         string node = _node;
         DatacenterAnswer answer = await ask(request switch
         {
-            WantedPlan plan => plan with { Node = node },
+            WantedPlan plan => plan with { Node = node, Query = "?pod=true" },
             OwnReport report => report with { Node = node },
             MarkQuestion question => question with { Node = node },
             _ => request,

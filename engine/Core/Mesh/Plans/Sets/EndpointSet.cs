@@ -19,7 +19,11 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
     private EndpointSet(PlanEndpoint[] endpoints) => _endpoints = endpoints;
 
     /// <summary>Equal for equal endpoints in the same order.</summary>
-    public string Hash => field ??= PlanJson.HashOf(json => PlanJson.Write(json, _endpoints));
+    public string Hash
+    {
+        get => field ??= PlanJson.HashOf(json => PlanJson.Write(json, _endpoints));
+        private init;
+    }
 
     /// <inheritdoc/>
     public int Count => _endpoints.Length;
@@ -35,6 +39,9 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
 
     /// <summary>The part that last found this set, for other plans to share. Optional.</summary>
     internal PlanPart? Part { get; set; }
+
+    /// <summary>True if the addresses are distinct, and in ordinal order.</summary>
+    private bool IsSorted { get; init; }
 
     /// <inheritdoc/>
     public PlanEndpoint this[int index] => _endpoints[index];
@@ -70,6 +77,10 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
             : new([.. endpoints]) { Keys = nodes.Zip(ids, static (node, id) => Encoding.Latin1.GetString(CatalogKey.Of(node, id))) };
     }
 
+    /// <summary>Returns a set whose maker knows its order and its hash, so that a change need not read all of it.</summary>
+    internal static EndpointSet OfSorted(PlanEndpoint[] endpoints, string hash) =>
+        endpoints.Length == 0 ? Empty : new(endpoints) { IsSorted = true, Hash = hash };
+
     /// <summary>Returns the endpoints of several sets. If only one has any, it stays shared.</summary>
     internal static EndpointSet Join(IEnumerable<EndpointSet> sets)
     {
@@ -85,7 +96,7 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
     {
         if (_edits is { } known && known.Item1 == before.Hash)
             return known.Item2;
-        byte[] encoded = CompactJson.BytesOf(json => WriteEdits(json, before._endpoints, _endpoints));
+        byte[] encoded = CompactJson.BytesOf(json => WriteEdits(json, before._endpoints, _endpoints, IsSorted));
         _edits = Tuple.Create(before.Hash, encoded);
         return encoded;
     }
@@ -96,10 +107,11 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>Both are in the order of the catalog, so one pass finds short edits. Any other order only makes them longer.</summary>
-    private static void WriteEdits(GoJsonWriter json, PlanEndpoint[] before, PlanEndpoint[] after)
+    private static void WriteEdits(GoJsonWriter json, PlanEndpoint[] before, PlanEndpoint[] after, bool isSorted)
     {
-        HashSet<PlanEndpoint> known = [.. before];
+        HashSet<PlanEndpoint> known = isSorted ? [] : [.. before];
         (int old, int next) = (0, 0);
+        bool IsNew() => isSorted ? string.CompareOrdinal(after[next].Address, before[old].Address) < 0 : !known.Contains(after[next]);
         bool IsKept() => old < before.Length && next < after.Length && before[old] == after[next];
 
         json.BeginArray();
@@ -114,7 +126,7 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
             (int at, int first) = (old, next);
             while ((old < before.Length || next < after.Length) && !IsKept())
             {
-                if (old == before.Length || (next < after.Length && !known.Contains(after[next])))
+                if (old == before.Length || (next < after.Length && IsNew()))
                     next++;
                 else
                     old++;

@@ -16,7 +16,8 @@ internal abstract record EndpointSource
         PlainEndpoints each => NameOf("plain", each.Service, each.Subset?.OnlyPassing, each.Subset?.Filter),
         GatewayEndpoints each => NameOf("terminating", each.Service),
         ImportedEndpoints each => NameOf("imported", each.Service, each.UsesLocalGateways, each.Peer),
-        _ => NameOf("gateways", ""),
+        MeshGatewayEndpoints => NameOf("gateways", ""),
+        _ => throw new NotSupportedException("the sets of a pod's sidecar are no topics"),
     };
 
     /// <summary>Reads a <see cref="Name"/>. Null if it is none, or names a local service that the caller may not read.</summary>
