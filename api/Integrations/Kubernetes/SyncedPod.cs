@@ -131,6 +131,8 @@ internal sealed class SyncedPod
         _annotations.Get("connect-service-upstreams", "is no list of NAME:PORT, each with a port of its own",
             text => (upstreams = PodUpstreams.Parse(text)) is not null);
         List<string> wishes = _isRouted ? [PodTags.Routed] : [];
+        if (_isRouted && service.Port > 0 && Source.Guards(service.Port))
+            wishes.Add(PodTags.Guarded);
         if (_isRouted && Source.Node.Length > 0)
             wishes.Add(PodTags.OnNode(Source.Node));
         if (_annotations.Flag("connect-caller-is-localhost") == true)
