@@ -174,7 +174,7 @@ internal sealed class MeshModel(SyncRules rules, Action<string> mark)
         IEnumerable<MeshEndpoint> endpoints =
             from slice in _slicesOf[service.Key].Select(name => _slices[name])
             from endpoint in slice.Endpoints
-            where !_departed.Contains(endpoint.Reference) && endpoint is not { IsTerminating: true, IsServing: false }
+            where !_departed.Contains(endpoint.Reference) && endpoint is not { IsTerminating: true, IsServing: false, IsReady: false }
             select new MeshEndpoint(slice, endpoint, _podsAt[endpoint.Reference].Select(key => _pods[key]).FirstOrDefault());
         return new ServiceRoutes(service, [.. _selected[service.Key].Select(key => _pods[key])], [.. endpoints]);
     }
