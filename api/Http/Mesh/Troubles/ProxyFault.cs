@@ -1,4 +1,6 @@
 using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -83,10 +85,16 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
         string calls = upstream.Harm == Harm.Outage ? "all calls"
             : upstream.ErrorPercent >= 100 ? "the only recent call"
             : $"{Math.Max(1, Math.Round(upstream.ErrorPercent))}% of the calls";
-        string port = isLocal && upstream.Name != MeshPorts.LocalApp
+        string port = isLocal && upstream.Name is not (MeshPorts.LocalApp or PodRoutes.OwnPortsCluster)
             ? upstream.Name[MeshPorts.LocalPrefix.Length..]
             : MeshPorts.Split(upstream.Name).Port;
-        string called = (port.Length > 0 ? $"the port {port} of " : "") + (isLocal ? "its service" : upstream.Service);
+        string called = (port.Length > 0 ? $"the port {port} of " : "") + upstream.Name switch
+        {
+            PodRoutes.OwnPortsCluster => "the other ports of its pod",
+            PodRoutes.PodsCluster => "pods that it may not call, or to Services of several accounts,",
+            PlanCluster.Passthrough => "addresses outside the mesh",
+            _ => isLocal ? "its service" : upstream.Service,
+        };
         string text = $"sees {calls} to {called} fail: ";
         (cause, text) = cause switch
         {
@@ -99,8 +107,9 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
             "" => (TroubleCause.Errors, $"{text}they are answered with a status of 500 or more"),
             _ => (TroubleCause.Errors, text + error),
         };
-        // A rate limit lets calls pass again within a second.
-        return new(cause, text, cause == TroubleCause.RateLimit ? Harm.Partial : upstream.Harm)
+        // A rate limit lets calls pass again within a second. One caller that dials a closed port of a pod is no outage of that.
+        bool isPartial = cause == TroubleCause.RateLimit || upstream.Name is PodRoutes.OwnPortsCluster or PodRoutes.PodsCluster;
+        return new(cause, text, isPartial ? Harm.Partial : upstream.Harm)
         {
             Called = isLocal ? "" : upstream.Service,
             Cluster = upstream.Name,

@@ -27,7 +27,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
             _entrances.AddRange(new RoutedPlanner(builder, central, service).Entrances(callable));
         foreach (string name in callable)
         {
-            if (explicitly.Contains(name) || string.Equals(name, service, StringComparison.OrdinalIgnoreCase))
+            if (explicitly.Contains(name) || (!_followsRoutes && string.Equals(name, service, StringComparison.OrdinalIgnoreCase)))
                 continue;
             if (builder.Ask(new VirtualAddressRead(name)) is VirtualIp address && builder.MayRead(address.Service))
                 AddService(address);
