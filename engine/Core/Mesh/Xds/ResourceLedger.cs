@@ -277,7 +277,8 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         _unknownBytes += BytesOf(entry.Name) * ((resource is null ? 1 : 0) - (entry.Wanted is null ? 1 : 0));
         Fingerprint ^= (entry.Wanted?.Fingerprint ?? 0) ^ (resource?.Fingerprint ?? 0);
         entry.Wanted = resource;
-        if (resource is null)
+        // A version without rules must not leave early in the place of one with rules: a listener would overtake its routes.
+        if (resource is null or { Rules: 0 })
             Urgent.Remove(entry);
     }
 

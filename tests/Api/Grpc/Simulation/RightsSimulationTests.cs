@@ -29,6 +29,7 @@ public sealed class RightsSimulationTests
     [InlineData("a refused override follows one whose removal is in flight", 13491, Faults.None)]
     [InlineData("a gateway with tokens gets a new cluster at its upgrade", 452, Faults.Release040)]
     [InlineData("a name of routes returns while its stand-in is in flight", 6221, Faults.Release030)]
+    [InlineData("a listener loses its tokens during a reconnect", 22409, Faults.None)]
     public void The_same_holds_in_rare_cases(string what, int seed, Faults startsWith)
     {
         Exception? failure = Record.Exception(new RightsScenario(seed, Faults.None, []) { StartsWith = startsWith }.Run);

@@ -120,6 +120,17 @@ public sealed class DrainTests
         sub R g =g1!1 => R g1!3, L p1!3
         """);
 
+    [Fact]
+    public void A_listener_that_loses_its_rules_during_a_reconnect_waits_for_its_turn() => Fresh("""
+        set C:a1 L:p1!3>g R:g1!3
+        sub L =p1 => L
+        set C:a1 L:p2>g R:g2
+        sub R g =g1
+        ack L
+        sub C =a1 => C
+        ack C => R g2, L p2
+        """);
+
     [Theory]
     [InlineData("=g1!1", "")]
     [InlineData("=g1!2", " => R g2+c!1")]
