@@ -54,6 +54,9 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
 
     public bool Covers(TrackedResource entry) => IsWildcard || entry.IsNamed;
 
+    /// <summary>Makes room for so many entries at once. A table that grows by itself doubles, and each stream has five.</summary>
+    public void Reserve(int count) => _entries.EnsureCapacity(count);
+
     /// <summary>Returns whether the configuration has changed by this.</summary>
     public bool Put(XdsResource resource, bool isRetired = false)
     {

@@ -63,6 +63,8 @@ public abstract class XdsStream
                 throw new ArgumentException($"two resources of the type {resource.Type.Url()} are named \"{resource.Name}\"");
         }
 
+        foreach (TypeSender sender in _senders)
+            sender.Ledger.Reserve(names[(int)sender.Ledger.Type].Count);
         bool changed = Put(WithoutUnknown(resources, unknown ?? []));
         foreach (TypeSender sender in _senders)
         {

@@ -9,16 +9,16 @@ namespace Praetor.Tests.Mesh.Xds;
 public sealed class XdsCostTests
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_stream_with_sixty_resources_holds_no_copies(bool asksFirst)
+    [InlineData(false, 9_000)]
+    [InlineData(true, 10_000)]
+    public void A_stream_with_sixty_resources_holds_no_copies(bool asksFirst, int maxBytes)
     {
         XdsResource[] shared = Upstreams(20);
 
         long own = ReachableBytes.Of((shared, Connected(shared, asksFirst))) - ReachableBytes.Of(shared);
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{own} bytes");
-        Assert.InRange(own, 1, 10_000);
+        Assert.InRange(own, 1, maxBytes);
     }
 
     [Fact]
