@@ -15,14 +15,23 @@ internal sealed class FollowedSets(FeedingAgent? agent, Action wake)
 
     private (string Cluster, SharedFollowers.Member<EndpointSet>? Set)[] _sets = [];
 
-    /// <summary>The state of the set that is worst off.</summary>
+    /// <summary>The state of the set that is worst off. It takes one pass, because each proxy asks at each change.</summary>
     public SetState WorstState
     {
         get
         {
-            if (Array.Exists(_sets, static each => each.Set?.Latest.Failure == s_noView))
-                return SetState.WithoutView;
-            return Array.Exists(_sets, static each => each.Set is { Latest.Value: null }) ? SetState.Awaited : SetState.Viewed;
+            SetState worst = SetState.Viewed;
+            foreach ((_, SharedFollowers.Member<EndpointSet>? set) in _sets)
+            {
+                if (set?.Latest is not { } state)
+                    continue;
+                if (state.Failure == s_noView)
+                    return SetState.WithoutView;
+                if (state.Value is null)
+                    worst = SetState.Awaited;
+            }
+
+            return worst;
         }
     }
 
