@@ -7,8 +7,9 @@ namespace Praetor.Api.Hosting;
 
 /// <summary>
 /// Releases memory after a burst. The garbage collector only releases unused memory in its next run, which an idle agent may not need for
-/// days. After ten seconds without a collection, this class compacts the heap once. The pause grows with the live heap (about 1 ms per 3
-/// MB), so a large heap is left alone. To measure the live heap, it first collects garbage in the background, without a pause.
+/// days. After ten seconds without a collection, this class compacts the heap. If that leaves over 1 MiB of gaps, it is repeated once, five
+/// seconds later. The pause grows with the live heap (about 1 ms per 3 MB), so a large heap is left alone. To measure the live heap, it
+/// first collects garbage in the background, without a pause.
 /// In a process at rest, timers and gossip would fill the collector's whole budget with garbage (tens of megabytes, by the size of the
 /// processor's cache). Its heap is therefore also compacted when it has grown by half, and unused pages outside it are released
 /// afterwards. Rest is judged by processor time, because requests may allocate nothing.
