@@ -28,6 +28,9 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
     /// <summary>Returns the plan without what is forbidden. Each omission refuses traffic or drops a log, and becomes a problem of the plan.</summary>
     public ProxyPlan Confine(ProxyPlan plan)
     {
+        // It would look at each endpoint for each change, and find nothing.
+        if (this == None)
+            return plan;
         var problems = new List<ProxyProblem>(plan.Problems);
         bool Passes(string? refusal)
         {

@@ -91,6 +91,24 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>, IComputed
         };
     }
 
+    /// <summary>Returns the set after some edits, which are in order and within it.</summary>
+    internal EndpointSet With(List<SetEdit> edits)
+    {
+        var after = new PlanEndpoint[Count + edits.Sum(static edit => edit.Added.Count - edit.Removed)];
+        long read = 0, written = 0;
+        foreach (SetEdit edit in edits)
+        {
+            Array.Copy(_endpoints, read, after, written, edit.At - read);
+            written += edit.At - read;
+            edit.Added.CopyTo(after, (int)written);
+            written += edit.Added.Count;
+            read = edit.At + edit.Removed;
+        }
+
+        Array.Copy(_endpoints, read, after, written, Count - read);
+        return after.Length == 0 ? Empty : new(after);
+    }
+
     /// <summary>Returns the edits that turn another set into this one, as JSON. Most proxies had the same set before.</summary>
     internal byte[] EditsSince(EndpointSet before)
     {

@@ -16,7 +16,8 @@ public sealed class PlanCopy
     public ProxyPlan Apply(ReadOnlySpan<byte> json)
     {
         (string held, Version) = (Version, "");
-        var answer = new DocumentPart(new GoJsonReader(json).ReadAny(), new DocumentReader(DocumentSource.State));
+        var changes = new ReceivedChanges(json);
+        DocumentPart answer = changes.Head;
         if (!answer.Has("Version"))
             return _plan = PlanReader.Read(answer);
         ProxyPlan? before = held.Length > 0 ? _plan : null;
@@ -30,12 +31,8 @@ public sealed class PlanCopy
                 sets[cluster.Name] = cluster.Endpoints;
         }
 
-        foreach (DocumentPart set in answer.Items("EndpointSets", static set => set))
-        {
-            string name = set.Text("Name");
-            sets[name] = EndpointSet.Of(Edited(sets.GetValueOrDefault(name) ?? [], set.Items("Edits", static edit => edit)));
-        }
-
+        foreach ((string name, List<SetEdit> edits) in changes.Sets)
+            sets[name] = Edited(EndpointSet.Of(sets.GetValueOrDefault(name) ?? []), edits);
         string version = answer.Text("Version");
         if (answer.Reader.Problems.Count > 0)
             throw Refusal(string.Join(", ", answer.Reader.Problems));
@@ -46,22 +43,17 @@ public sealed class PlanCopy
     private static PlanCluster With(PlanCluster cluster, IReadOnlyList<PlanEndpoint> endpoints) =>
         ReferenceEquals(cluster.Endpoints, endpoints) ? cluster : cluster with { Endpoints = endpoints };
 
-    private static List<PlanEndpoint> Edited(IReadOnlyList<PlanEndpoint> before, DocumentPart[] edits)
+    private static EndpointSet Edited(EndpointSet before, List<SetEdit> edits)
     {
-        var after = new List<PlanEndpoint>(before.Count);
-        int next = 0;
-        foreach (DocumentPart edit in edits)
+        long next = 0;
+        foreach (SetEdit edit in edits)
         {
-            (long at, long removed) = (edit.Number("At"), edit.Number("Remove"));
-            if (at < next || at > before.Count || removed < 0 || removed > before.Count - at)
+            if (edit.At < next || edit.At > before.Count || edit.Removed < 0 || edit.Removed > before.Count - edit.At)
                 throw Refusal("an edit is outside its endpoint set");
-            after.AddRange(before.Skip(next).Take((int)at - next));
-            after.AddRange(edit.Items("Add", PlanJson.ReadPlanEndpoint));
-            next = (int)(at + removed);
+            next = edit.At + edit.Removed;
         }
 
-        after.AddRange(before.Skip(next));
-        return after;
+        return before.With(edits);
     }
 
     private static GoJsonException Refusal(string reason) => new($"cannot apply the changes of a plan: {reason}");
