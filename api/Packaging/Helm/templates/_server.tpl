@@ -19,7 +19,11 @@ kubernetes:
   token: $(managementToken)
   mesh_login: true
   config_entries: {{ .Release.Namespace }}/{{ .Release.Name }}-entries
-  sync: {mesh: true}
+  sync:
+    mesh: true
+    {{- with .Values.mesh.routing }}
+    mesh_routing: {{ . }}
+    {{- end }}
   {{- end }}
 {{- end }}
 
