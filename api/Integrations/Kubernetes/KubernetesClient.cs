@@ -26,6 +26,7 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
     private const int WatchSeconds = 60;
     private const string Json = "application/json";
     private const string MetadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+    private const string MetadataEvents = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 
     /// <summary>The server ends a watch after its time. One that lasts longer has lost its connection in silence.</summary>
     private static readonly TimeSpan s_watchLimit = TimeSpan.FromSeconds(WatchSeconds + 10);
@@ -71,14 +72,21 @@ internal sealed class KubernetesClient(Func<CancellationToken, Task<KubernetesCl
     /// Passes on all changes after a version, until it fails. The caller must then list again: a server that was away may have returned
     /// with an older history, and would not say so.
     /// </summary>
-    public async Task WatchAsync(string path, string version, Change take, CancellationToken cancellation)
+    public Task WatchAsync(string path, string version, Change take, CancellationToken cancellation) =>
+        WatchAsync(path, version, Json, take, cancellation);
+
+    /// <summary>The same, for only the metadata of objects.</summary>
+    public Task WatchMetadataAsync(string path, string version, Change take, CancellationToken cancellation) =>
+        WatchAsync(path, version, MetadataEvents, take, cancellation);
+
+    private async Task WatchAsync(string path, string version, string accept, Change take, CancellationToken cancellation)
     {
         while (true)
         {
             Task pause = time.Delay(s_pause, CancellationToken.None);
             string watch = With(path,
                 $"watch=1&allowWatchBookmarks=true&timeoutSeconds={WatchSeconds}&resourceVersion={Uri.EscapeDataString(version)}");
-            version = await ConnectedAsync(connection => SendAsync(connection, watch, Json, s_watchLimit,
+            version = await ConnectedAsync(connection => SendAsync(connection, watch, accept, s_watchLimit,
                 (body, limit) => ReadEventsAsync(body, version, take, limit), cancellation), cancellation);
             await pause.WaitAsync(cancellation);
         }
