@@ -19,7 +19,7 @@ internal sealed class KubeApi : IAsyncDisposable
             null => "",
             "kube-system" => CannedServer.Answer("200 OK", $$"""{"metadata": {"uid": "{{_cluster}}"} }"""),
             "pods" when request.Contains("status!%3D") =>
-                CannedServer.Answer("200 OK", Kube.List(PodsWithoutSidecar)),
+                CannedServer.Answer("200 OK", request.Contains("watch=1") ? "" : Kube.List(PodsWithoutSidecar)),
             var kind when Objects[kind] is { } items && (_mayWatch || !request.Contains("watch=1")) => CannedServer.Answer("200 OK",
                 request.Contains("watch=1") ? string.Concat(items.Select(item => Kube.Event("MODIFIED", item))) : Kube.List(items)),
             var kind => CannedServer.Answer("403 Forbidden", Kube.Status(403, $"{kind} is forbidden")),
