@@ -8,7 +8,7 @@ using Praetor.Runtime;
 namespace Praetor.Api.AuthMethods;
 
 /// <summary>The pod that a token was made for. Its login has put it into the metadata, which the token keeps in its description.</summary>
-internal sealed record PodLogin(string Accessor, string Namespace, string Uid)
+internal sealed record PodLogin(string Accessor, string Namespace, string Name, string Uid)
 {
     private const string PodKey = "pod";
     private const string UidKey = "pod-uid";
@@ -30,9 +30,9 @@ internal sealed record PodLogin(string Accessor, string Namespace, string Uid)
     {
         int start = token.Description.IndexOf('{', StringComparison.Ordinal);
         JsonElement? meta = start < 0 ? null : JsonObjects.Parse(Encoding.UTF8.GetBytes(token.Description[start..]));
-        return meta.Member(PodKey).Text().Split('/') is [var @namespace, _] && KubernetesMethod.IsObjectName(@namespace)
+        return meta.Member(PodKey).Text().Split('/') is [var @namespace, var name] && KubernetesMethod.IsObjectName(@namespace)
             && meta.Member(UidKey).Text() is [_, ..] uid
-            ? new(token.AccessorId, @namespace, uid)
+            ? new(token.AccessorId, @namespace, name, uid)
             : null;
     }
 }
