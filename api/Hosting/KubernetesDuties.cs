@@ -7,6 +7,7 @@ using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 
@@ -42,9 +43,12 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
     {
         const string Hidden = "service:read on all services shows the details";
         bool mayRead = rights.ServiceReadAll;
+        List<string> problems = _duties.Problems;
+        if (context.Config.Server && context.LiveProxies.CutOffPods.Problem(Moment.Of(context.Time)) is { } cutOff)
+            problems.Add(cutOff);
         return _duties.Failures.Select(text => mayRead ? text : $"{text.Split(':')[0]}: {Hidden}")
             .Select(text => new Symptom(SymptomKind.KubernetesDuty, node, text))
-            .Concat(_duties.Problems.Select(problem => new Symptom(SymptomKind.KubernetesService, node, mayRead ? problem : Hidden)));
+            .Concat(problems.Select(problem => new Symptom(SymptomKind.KubernetesService, node, mayRead ? problem : Hidden)));
     }
 
     /// <summary>Returns the tokens that a Secret has replaced, and that still work.</summary>

@@ -1,6 +1,7 @@
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
@@ -31,6 +32,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
 
     /// <summary>Makes the short hash of a token that members show in their tags; empty for one that is no UUID.</summary>
     public Func<string, string> MarkOf { get; init; } = static _ => "";
+
+    /// <summary>The pods that report without an entry. Only the leader has any.</summary>
+    public CutOffPods CutOffPods { get; } = new();
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
@@ -134,7 +138,11 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     private DatacenterFailure? Keep(StateRoot root, ServiceRecord? proxy, ProxyReport report, SortedList<string, object?>? content)
     {
         if (proxy is null)
+        {
+            CutOffPods.Note(root.Acl.FindToken(report.Sender), report.Arrived);
             return new("", Rejection.NotFound);
+        }
+
         if (content is null)
             return new($"a report is a JSON object of up to {MaxReportBytes} bytes", Rejection.Invalid);
         report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
