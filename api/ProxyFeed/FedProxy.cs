@@ -38,6 +38,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     /// <summary>The listeners whose intentions <see cref="_standing"/> has.</summary>
     private IReadOnlyList<PlanListener> _hashed = [];
     private volatile AccessMark? _mark;
+    private volatile bool _isForgotten;
     private bool _isUnkept;
     private long _keptAt;
 
@@ -71,6 +72,9 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
 
     /// <summary>True if it has a setup, and all its listeners are open.</summary>
     public bool IsServing => _inUse is not null && _proxy.Status.Listeners.All(static listener => listener.Error.Length == 0);
+
+    /// <summary>True while it has outlived its registration, and so admits no call.</summary>
+    public bool IsForgotten => _isForgotten;
 
     /// <summary>Uses a setup, unless it is the one in use. Before <see cref="FollowAsync"/>, it may be one from before a restart.</summary>
     public async Task UseAsync(ProxySetup setup)
@@ -172,6 +176,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
                 bool isForgotten = presence.State == Presence.Forgotten;
                 if (guarded is not null && (setup is not null || guard.Refusal.IsRefused))
                     await (isForgotten || guard.Refusal.IsClosed ? CloseAsync(guarded) : UseAsync(guarded)).ConfigureAwait(false);
+                _isForgotten = isForgotten;
                 _mark = guard.Mark;
                 NoteStanding(offer, guard.Refusal);
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)

@@ -18,13 +18,6 @@ public static class CheckRunners
         return probe is null ? null : new IntervalRunner(spec, probe, options, report, time, random, logger);
     }
 
-    /// <summary>Runs a network check once, until its deadline, and tells whether it has passed.</summary>
-    public static async Task<bool> PassesAsync(CheckSpec spec, TimeProvider time, CancellationToken deadline)
-    {
-        using ICheckProbe probe = CreateProbe(spec, new CheckRunnerOptions(), time)!;
-        return (await probe.RunAsync(deadline).ConfigureAwait(false)).Status == Core.State.Catalog.CheckStatus.Passing;
-    }
-
     /// <summary>A runner for an exposed check that goes to its own address if the way through the proxy fails.</summary>
     internal static ICheckRunner CreateWithFallback(
         CheckSpec spec, bool hasPassed, CheckRunnerOptions options, ICheckReport report, TimeProvider time, Random random, ILogger logger)

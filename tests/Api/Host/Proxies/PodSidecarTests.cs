@@ -1,6 +1,10 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
+using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.AuthMethods;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 using static Praetor.Tests.Host.Proxies.MeshSteps;
 
 namespace Praetor.Tests.Host.Proxies;
@@ -119,6 +123,83 @@ public sealed class PodSidecarTests : IAsyncLifetime
         Assert.Equal(["200", "200", "503", "503", "503", "404"], answers);
     }
 
+    [Fact]
+    public async Task A_named_probe_runs_at_the_address_of_the_pod_and_shows_its_status()
+    {
+        await using var app = new CannedServer(static _ => CannedServer.Answer("500 Oops", "secret"), at: IPAddress.Parse(Server.Address));
+        await using var proxy = new RunningProxy(Server, $"{Flags} -pod-addr={Server.Address} -probe=app.liveness,30s=http/{app.Port}/");
+
+        Assert.Equal("500", await UntilTextAsync(() => StatusAsync("/probe/app.liveness"), "500"));
+    }
+
+    [Fact]
+    public async Task Its_status_port_takes_both_families()
+    {
+        Assert.SkipUnless(Socket.OSSupportsIPv6, "needs IPv6");
+        int port = FreePort();
+        await using var proxy = new RunningProxy(Server, $"{Flags} -status-addr=0.0.0.0:{port}");
+
+        await UntilTextAsync(() => StatusAtAsync($"http://127.0.0.1:{port}/probe/"), "404");
+
+        Assert.Equal("404", await StatusAtAsync($"http://[::1]:{port}/probe/"));
+    }
+
+    [Fact]
+    public async Task Without_its_entry_it_is_not_ready_and_says_why_until_that_returns()
+    {
+        await WriteEntryAsync("k8s-sync", "db");
+        await using var proxy = new RunningProxy(Server, Flags);
+        await UntilTextAsync(() => StatusAsync("/ready"), "200");
+
+        await Server.WriteAsync("/v1/catalog/deregister", $"{{'Node':'k8s-sync','ServiceID':'{Id}'}}");
+
+        await UntilTextAsync(() => StatusAsync("/ready"), "410the catalog no longer has the sidecar's entry");
+        await WriteEntryAsync("k8s-sync", "db");
+        await UntilTextAsync(() => StatusAsync("/ready"), "200");
+        Assert.Contains("the pod is not ready", await proxy.StopAsync());
+    }
+
+    [Fact]
+    public async Task A_pod_that_reports_without_an_entry_is_a_finding()
+    {
+        string bearer = (await File.ReadAllTextAsync(BearerFile)).Trim();
+        Reply login = await Server.WriteAsync("/v1/acl/login",
+            $"{{'AuthMethod':'kubernetes-mesh','BearerToken':'{bearer}','Meta':{{'pod':'shop/p1','pod-uid':'u1'}} }}", method: "POST");
+        string token = JsonElement.Parse(login.Body).GetProperty("SecretID").GetString()!;
+
+        await UntilTextAsync(async () =>
+        {
+            await Server.SendAsync("PUT", $"/v1/internal/mesh/report/{Id}?node=k8s-sync&token={token}", "{}");
+            return (await Server.RunAsync("doctor")).Output;
+        }, "shop/p1");
+    }
+
+    [Fact]
+    public async Task It_logs_and_counts_a_plain_caller()
+    {
+        await WriteEntryAsync("k8s-sync", "db");
+        await using var proxy = new RunningProxy(Server, Flags);
+
+        await Server.UntilAnswerAsync(_port, "closed");
+
+        await UntilTextAsync(() => StatusAsync("/metrics"), "(unverified)");
+        Assert.Contains("a caller fails the mesh's TLS handshake", await proxy.StopAsync());
+    }
+
+    [Fact]
+    public async Task It_logs_and_counts_a_caller_that_intentions_deny()
+    {
+        await Server.EntryAsync("service-intentions", "web--shop", "'Sources':[{'Name':'cron','Action':'deny'}]");
+        await WriteEntryAsync("k8s-sync", "db");
+        await using var proxy = new RunningProxy(Server, Flags);
+        int port = NextPort();
+        await using var caller = new RunningProxy(Server, $"-service=cron -upstream=web--shop:{Server.Address}:{port}");
+
+        await UntilTextAsync(async () => await Server.CallAsync(port) + await StatusAsync("/metrics"), "=\"cron\"");
+
+        Assert.Contains("intentions deny a call", await proxy.StopAsync());
+    }
+
     [Theory]
     [InlineData("-pod=p1", "needs both -pod and -login-bearer-token-file")]
     [InlineData("-probe=tcp/1", "needs both -pod and -login-bearer-token-file")]
@@ -126,6 +207,8 @@ public sealed class PodSidecarTests : IAsyncLifetime
     [InlineData("-pod=p1 -service=web", "-service does not go with the flags of a pod")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -probe=http/web/", "-probe \"http/web/\" does not begin with")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -probe=http/80/\nA:1 -probe=http/80/\nA:2", "is given with different headers")]
+    [InlineData("-pod=p1 -login-bearer-token-file=t -probe=a=tcp/80 -probe=a=tcp/81", "-probe \"a\" is given twice")]
+    [InlineData("-pod=p1 -login-bearer-token-file=t -pod-addr=web", "-pod-addr \"web\" is no IP address")]
     [InlineData("-pod=p1 -login-bearer-token-file=t -status-addr=20100", "is not ip:port")]
     public async Task Bad_flags_are_refused(string flags, string error)
     {
@@ -135,13 +218,22 @@ public sealed class PodSidecarTests : IAsyncLifetime
         Assert.Contains(error, run.Error);
     }
 
+    private static int FreePort()
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.IPv6Any, 0));
+        return ((IPEndPoint)socket.LocalEndPoint!).Port;
+    }
+
+    private Task<string> StatusAsync(string path) => StatusAtAsync($"http://{Server.Address}:{_status}{path}");
+
     /// <summary>Returns the status and the body.</summary>
-    private async Task<string> StatusAsync(string path)
+    private static async Task<string> StatusAtAsync(string url)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         try
         {
-            using HttpResponseMessage answer = await http.GetAsync($"http://{Server.Address}:{_status}{path}");
+            using HttpResponseMessage answer = await http.GetAsync(url);
             return $"{(int)answer.StatusCode}{await answer.Content.ReadAsStringAsync()}";
         }
         catch (HttpRequestException)

@@ -21,11 +21,13 @@ internal sealed class CannedServer : IAsyncDisposable
     private readonly X509Certificate2? _certificate;
     private readonly Task _accepting;
 
-    public CannedServer(Func<string, string?> answer, X509Certificate2? certificate = null, string? socketPath = null)
+    public CannedServer(
+        Func<string, string?> answer, X509Certificate2? certificate = null, string? socketPath = null, IPAddress? at = null)
     {
         _answer = answer;
         _certificate = certificate;
-        EndPoint address = socketPath is null ? new IPEndPoint(IPAddress.Loopback, 0) : new UnixDomainSocketEndPoint(socketPath);
+        EndPoint address = socketPath is null ? new IPEndPoint(at ?? IPAddress.Loopback, 0)
+            : new UnixDomainSocketEndPoint(socketPath);
         _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         _listener.Bind(address);
         _listener.Listen();

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli.Commands.Connect.Pod;
@@ -17,10 +18,12 @@ internal sealed class PodFlags
     private readonly StringFlag _bearer = new("login-bearer-token-file", "With -pod: file with the token of its service account.");
     private readonly StringFlag _status =
         new("status-addr", $"With -pod: ip:port of /ready, /metrics and /probe. The default is {DefaultStatus}.", unset: DefaultStatus);
+    private readonly StringFlag _address = new("pod-addr", "With -pod: IP address of the pod, at which probes run before 127.0.0.1.");
     private readonly ListFlag _probes = new("probe", "With -pod: a probe that /probe/ runs, such as http/8080/health, tcp/5432 or "
-        + "grpc/9090. Further lines are headers. May be given several times.");
+        + "grpc/9090. A name and a timeout may lead, as in app.liveness,5s=tcp/5432. Further lines are headers. "
+        + "May be given several times.");
 
-    public CliFlag[] All => [_pod, _method, _bearer, _status, _probes];
+    public CliFlag[] All => [_pod, _method, _bearer, _status, _address, _probes];
 
     public bool AreGiven(CliCall call) => All.Any(flag => flag.IsSet(call.Flags));
 
@@ -33,9 +36,14 @@ internal sealed class PodFlags
             return "The sidecar of a pod needs both -pod and -login-bearer-token-file.";
         if (!GoAddress.TryParseEndPoint(_status.Get(call.Flags), out IPEndPoint? status))
             return $"-status-addr {GoQuote.Quote(_status.Get(call.Flags))} is not ip:port";
+        // A proxy's listener takes 0.0.0.0 for IPv4 alone. With :: it takes both families, or IPv4 on a machine without IPv6.
+        if (status.Address.Equals(IPAddress.Any))
+            status = new IPEndPoint(IPAddress.IPv6Any, status.Port);
+        if (!GoAddress.TryParse(Texts.FirstOf(_address.Get(call.Flags), Hosts.Loopback4), out IPAddress? address))
+            return $"-pod-addr {GoQuote.Quote(_address.Get(call.Flags))} is no IP address";
         try
         {
-            using var probes = new PodProbes(_probes.Get(call.Flags), call.Io.Time);
+            var probes = new PodProbes(_probes.Get(call.Flags), address, call.Io.Time, log.CreateLogger("proxy"));
             using var calls = new LoggedInCalls(settings, _method.Get(call.Flags), call.Io.PathOf(bearer), call.Io.Time);
             var sidecar = new PodSidecar(pod, calls, probes, call.Io.Time, log);
             return await sidecar.ServeAsync(proxy, status, drainTime, cancellation) is { } fault ? $"The pod cannot start: {fault}" : null;

@@ -1,111 +1,94 @@
-using System.Globalization;
 using System.Net;
+using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Agent.Checks;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Cli.Commands.Connect.Pod;
 
 /// <summary>
 /// Runs the probes of a pod whose ports the kubelet cannot reach past the sidecar (kubernetes 6.3). Anybody can ask for one. So only the
-/// listed ones run, nothing of a request reaches the program, and only the result leaves the pod. Thread-safe.
+/// listed ones run, nothing of a request reaches the program, and only a status leaves the pod. Thread-safe.
 /// </summary>
-internal sealed class PodProbes : IDisposable
+internal sealed partial class PodProbes
 {
-    /// <summary>The kubelet has its own, shorter limit.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
+    private const long LogPauseMs = 10_000;
 
-    /// <summary>Requests share a run that is under way for less than this.</summary>
-    private static readonly TimeSpan s_shared = TimeSpan.FromSeconds(1);
+    /// <summary>Requests share a run that is younger. The kubelet waits at least a second, so it never counts one run twice.</summary>
+    private static readonly TimeSpan s_shared = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Probe> _probes = [];
+    private readonly Dictionary<string, Runs> _probes = [];
+    private readonly IPAddress _pod;
     private readonly TimeProvider _time;
+    private readonly ILogger _log;
 
-    /// <summary>Like the kubelet, it verifies no certificate, and keeps no connection.</summary>
-    private readonly Lazy<HttpMessageInvoker> _http = new(static () => new HttpClientFactory(ProxyUse.Never)
-    {
-        SkipsVerification = true,
-        Tune = static handler => handler.PooledConnectionLifetime = TimeSpan.Zero,
-    }.CreateInvoker());
-
-    /// <param name="probes">Each is <c>http|https|tcp|grpc/PORT</c>, then a path or a gRPC service, then a line for each header.</param>
+    /// <param name="probes">Each has the form of <see cref="ListedProbe"/>.</param>
+    /// <param name="pod">The pod's address; 127.0.0.1 if it is not known.</param>
     /// <param name="time">Clock.</param>
-    /// <exception cref="FormatException">One has another form, or two differ only in their headers.</exception>
-    public PodProbes(IEnumerable<string> probes, TimeProvider time)
+    /// <param name="log">Gets the causes of failures.</param>
+    /// <exception cref="FormatException">One has another form, or two that differ have one name.</exception>
+    public PodProbes(IEnumerable<string> probes, IPAddress pod, TimeProvider time, ILogger log)
     {
+        _pod = pod;
         _time = time;
-        foreach (string[] lines in probes.Select(static probe => probe.Split('\n')))
+        _log = log;
+        foreach (ListedProbe listed in probes.Select(ListedProbe.Parse))
         {
-            if (lines[0].Split('/', 3) is not [("http" or "https" or "tcp" or "grpc") and var kind, var port, .. var rest]
-                || !ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number) || number == 0)
-                throw new FormatException($"-probe {GoQuote.Quote(lines[0])} does not begin with http, https, tcp or grpc, / and a port");
-            (string name, string[] headers) = (Uri.UnescapeDataString(lines[0]), lines[1..]);
-            if (_probes.GetValueOrDefault(name)?.Headers.SequenceEqual(headers) == false)
-                throw new FormatException($"-probe {GoQuote.Quote(lines[0])} is given with different headers: let their paths differ, too");
-            _probes[name] = new(kind, $"{Hosts.Loopback4}:{number}", string.Concat(rest), headers);
+            if (_probes.GetValueOrDefault(listed.Name)?.Listed is { } earlier)
+                RefuseClash(earlier, listed);
+            _probes[listed.Name] = new(listed);
         }
     }
 
-    /// <summary>Runs the probe of that name; null if it is not listed.</summary>
-    public async Task<bool?> PassesAsync(string name)
+    /// <summary>Runs the probe of that name, and returns the status for the kubelet; null if it is not listed.</summary>
+    public async Task<int?> StatusAsync(string name)
     {
-        if (!_probes.TryGetValue(Uri.UnescapeDataString(name), out Probe? probe))
+        if (!_probes.TryGetValue(Uri.UnescapeDataString(name), out Runs? runs))
             return null;
-        Task<bool> run;
+        Task<KubeletResult> run;
         lock (_gate)
         {
-            if (probe.Run is not { IsCompleted: false } || _time.GetElapsedTime(probe.Begun) > s_shared)
-                (probe.Run, probe.Begun) = (RunAsync(probe), _time.GetTimestamp());
-            run = probe.Run;
+            if (runs.Last is not { IsCompleted: false } || _time.GetElapsedTime(runs.Begun) > s_shared)
+            {
+                runs.Begun = _time.GetTimestamp();
+                runs.Last = RunAsync(runs);
+            }
+
+            run = runs.Last;
         }
 
-        return await run;
+        KubeletResult result = await run;
+        return runs.Listed.IsNamed ? result.Status : result.HasPassed ? 200 : 503;
     }
 
-    public void Dispose()
+    private static void RefuseClash(ListedProbe earlier, ListedProbe later)
     {
-        if (_http.IsValueCreated)
-            _http.Value.Dispose();
+        string name = GoQuote.Quote(later.Name);
+        if (later.IsNamed)
+            throw new FormatException($"-probe {name} is given twice");
+        if (!earlier.Probe.Headers.SequenceEqual(later.Probe.Headers))
+            throw new FormatException($"-probe {name} is given with different headers: begin each with a name of its own and =");
     }
 
-    private async Task<bool> RunAsync(Probe probe)
+    [LoggerMessage(9312, LogLevel.Warning, "a probe has failed: probe={Probe} error={Error}{More}")]
+    private static partial void Failed(ILogger log, string probe, string error, string more);
+
+    private async Task<KubeletResult> RunAsync(Runs runs)
     {
-        using var limit = _time.Deadline(s_limit);
-        var spec = new CheckSpec { Interval = s_limit };
-        return await (probe.Kind switch
-        {
-            "tcp" => CheckRunners.PassesAsync(spec with { Tcp = probe.Address }, _time, limit.Token),
-            "grpc" => CheckRunners.PassesAsync(spec with { Grpc = $"{probe.Address}/{probe.Path}".TrimEnd('/') }, _time, limit.Token),
-            _ => AnswersAsync(probe, limit.Token),
-        });
+        using CancellationTokenSource limit = _time.Deadline(runs.Listed.Timeout);
+        KubeletResult result = await runs.Listed.Probe.RunAsync(_pod, _time, limit.Token);
+        if (!result.HasPassed && runs.Pace.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+            Failed(_log, runs.Listed.Name, result.Cause, LogPace.More(leftOut));
+        return result;
     }
 
-    /// <summary>For the kubelet, unlike for a check of ours, a redirect is a success.</summary>
-    private async Task<bool> AnswersAsync(Probe probe, CancellationToken deadline)
+    private sealed record Runs(ListedProbe Listed)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{probe.Kind}://{probe.Address}/{probe.Path}");
-        foreach (string[] header in probe.Headers.Select(static line => line.Split(':', 2, StringSplitOptions.TrimEntries)))
-            request.Headers.TryAddWithoutValidation(header[0], header[^1]);
-        // Programs leave requests of this agent out of their logs.
-        if (!request.Headers.NonValidated.Contains("User-Agent"))
-            request.Headers.TryAddWithoutValidation("User-Agent", "kube-probe/praetor");
-        try
-        {
-            using HttpResponseMessage response = await _http.Value.SendAsync(request, deadline);
-            return response.StatusCode is >= HttpStatusCode.OK and < HttpStatusCode.BadRequest;
-        }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
-        {
-            return false;
-        }
-    }
+        public LogPace Pace { get; } = new(kinds: 1, LogPauseMs);
 
-    private sealed record Probe(string Kind, string Address, string Path, string[] Headers)
-    {
-        public Task<bool>? Run { get; set; }
+        public Task<KubeletResult>? Last { get; set; }
 
         public long Begun { get; set; }
     }

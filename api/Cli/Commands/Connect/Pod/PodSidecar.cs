@@ -23,6 +23,7 @@ namespace Praetor.Api.Cli.Commands.Connect.Pod;
 internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodProbes probes, TimeProvider time, ILoggerFactory loggers)
 {
     private const string ProbePath = "/probe/";
+    private const string NoEntry = "the catalog no longer has the sidecar's entry: the mesh is off, or the sync leaves out this pod";
 
     private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)) { Jitter = (0.5, 1.5) };
     private static readonly TimeSpan s_attemptLimit = TimeSpan.FromSeconds(30);
@@ -32,6 +33,7 @@ internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodPro
     private static readonly TimeSpan s_startWait = TimeSpan.FromSeconds(5), s_startLook = TimeSpan.FromMilliseconds(10);
 
     private readonly ILogger _log = loggers.CreateLogger("proxy");
+    private readonly Api.Proxy.LogPace _cutOffLines = new(time);
 
     /// <summary>Serves until a signal or the cancellation. Returns null, or why the pod must not start.</summary>
     public async Task<string?> ServeAsync(FedProxy proxy, IPEndPoint status, TimeSpan drainTime, CancellationToken cancellation)
@@ -64,6 +66,9 @@ internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodPro
 
     [LoggerMessage(9311, LogLevel.Warning, "the pod is in the mesh, but: note={Note}")]
     private static partial void Note(ILogger log, string note);
+
+    [LoggerMessage(9313, LogLevel.Warning, "the pod is not ready: reason={Reason}")]
+    private static partial void NotReady(ILogger log, string reason);
 
     /// <summary>Returns only with a fault.</summary>
     private async Task<string> FollowAsync(FedProxy proxy, CancellationToken stopping)
@@ -110,10 +115,19 @@ internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodPro
         string target = request.Target;
         if (target == "/metrics")
             return MetricsPage.AnswerTo(request, proxy.Stats);
-        bool? passes = target == "/ready" ? await IsServingAsync(proxy)
-            : target.StartsWith(ProbePath, StringComparison.Ordinal) ? await probes.PassesAsync(target[ProbePath.Length..])
-            : null;
-        return passes is null ? Answer.NoRoute : Answer.Page(passes.Value ? 200 : 503, "");
+        if (target == "/ready")
+            return proxy.IsForgotten ? CutOff() : Answer.Page(await IsServingAsync(proxy) ? 200 : 503, "");
+        return target.StartsWith(ProbePath, StringComparison.Ordinal) && await probes.StatusAsync(target[ProbePath.Length..]) is { } status
+            ? Answer.Page(status, "")
+            : Answer.NoRoute;
+    }
+
+    /// <summary>The status is one of its own, because the kubelet shows no body in the pod's events.</summary>
+    private Answer CutOff()
+    {
+        if (_cutOffLines.IsDue())
+            NotReady(_log, NoEntry);
+        return Answer.Page((int)HttpStatusCode.Gone, NoEntry);
     }
 
     private async Task<bool> IsServingAsync(FedProxy proxy)

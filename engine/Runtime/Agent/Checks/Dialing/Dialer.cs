@@ -15,6 +15,9 @@ internal sealed class Dialer(TimeProvider time)
     private const int StaggerMs = 300;
     private const int MaxAddresses = 16;
 
+    /// <summary>A port that is tried at 127.0.0.1 if the target refuses it. Optional.</summary>
+    public int? PortAlsoOnLoopback { get; init; }
+
     /// <summary>Connects to "host:port". At the deadline it fails with "i/o timeout".</summary>
     public Task<Socket> ConnectAsync(string address, CancellationToken deadline) => ConnectAsync(HostPort.Parse("tcp", address), deadline);
 
@@ -22,9 +25,16 @@ internal sealed class Dialer(TimeProvider time)
     public async Task<Socket> ConnectAsync(HostPort target, CancellationToken deadline)
     {
         var addresses = await ResolveAsync("tcp", target.Host, deadline).ConfigureAwait(false);
-        return addresses.Length == 1
-            ? await ConnectOneAsync(new IPEndPoint(addresses[0], target.Port), deadline).ConfigureAwait(false)
-            : await ConnectAnyAsync(addresses, target.Port, deadline).ConfigureAwait(false);
+        try
+        {
+            return addresses.Length == 1
+                ? await ConnectOneAsync(new IPEndPoint(addresses[0], target.Port), deadline).ConfigureAwait(false)
+                : await ConnectAnyAsync(addresses, target.Port, deadline).ConfigureAwait(false);
+        }
+        catch (DialException failure) when (failure.Kind == DialFailure.Refused && target.Port == PortAlsoOnLoopback)
+        {
+            return await ConnectOneAsync(new IPEndPoint(IPAddress.Loopback, target.Port), deadline).ConfigureAwait(false);
+        }
     }
 
     /// <summary>The addresses of a name, at least one.</summary>
