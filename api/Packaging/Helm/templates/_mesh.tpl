@@ -72,34 +72,3 @@ spec:
           + (!variables.isTransparent ? [] : [JSONPatch{op: "add", path: "/spec/initContainers/0",
               value: {{ include "praetor.cel" (include "praetor.redirector" . | fromYaml) }}}])
 {{- end }}
-
-{{/* The kubelet cannot pass a transparent sidecar. So its probes go to the sidecar, which runs each by a name such as http/8080/ok. */}}
-{{- define "praetor.probeVariables" -}}
-- name: containers
-  expression: >-
-    !variables.isTransparent ? [] : []
-    {{- range list "containers" "initContainers" }}
-    + object.spec.?{{ . }}.orValue([]).transformList(i, container, {"at": dyn("/spec/{{ . }}/" + string(i)), "is": dyn(container)})
-    {{- end }}
-- name: allProbes
-  expression: >-
-    []
-    {{- range list "startupProbe" "readinessProbe" "livenessProbe" }}
-    + variables.containers.map(container, has(container.is.{{ . }}), {"at": dyn(container.at + "/{{ . }}"),
-    "is": dyn(container.is.{{ . }}), "ports": dyn(container.is.?ports.orValue([]))})
-    {{- end }}
-- name: networkProbes
-  expression: >-
-    []
-    {{- range list "httpGet" "tcpSocket" "grpc" }}
-    + variables.allProbes.map(probe, has(probe.is.{{ . }}) && !has(probe.is.{{ . }}.host),
-    {"at": probe.at, "ports": probe.ports, "action": dyn("{{ . }}"), "is": dyn(probe.is.{{ . }})})
-    {{- end }}
-- name: probes
-  expression: >-
-    variables.networkProbes.map(probe, {"at": probe.at, "action": probe.action, "headers": dyn(probe.is.?httpHeaders.orValue([])),
-    "name": dyn(
-    (probe.action == "httpGet" ? string(probe.is.scheme).lowerAscii() : probe.action == "grpc" ? "grpc" : "tcp") + "/"
-    + string((probe.ports.map(port, port.?name.orValue("") == probe.is.port, port.containerPort) + [dyn(probe.is.port)])[0])
-    + (probe.is.?path.orValue("").startsWith("/") ? "" : "/") + probe.is.?path.orValue(probe.is.?service.orValue("")))})
-{{- end }}

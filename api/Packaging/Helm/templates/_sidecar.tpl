@@ -5,10 +5,13 @@ name: praetor-proxy
 image: {{ include "praetor.image" . }}
 restartPolicy: Always
 command: [praetor, connect, proxy, -pod=$(POD_NAME), -login-bearer-token-file=/praetor/token]
+# The kubelet expands $(NAME) in arguments, and not in probes. $$ prevents that.
 args: >-
-  =variables.probes.map(probe, "-probe=" + probe.name + probe.headers.map(header, "\n" + header.name + ": " + header.value).join())
+  ={{ if not (include "praetor.isOldImage" .) }}["-pod-addr=$(POD_IP)"] + {{ end }}
+  variables.probes.map(probe, "-probe=" + probe.flag.replace("$", "$$"))
 env:
   - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
   - {name: CONSUL_HTTP_ADDR, value: "https://{{ .Release.Name }}.{{ .Release.Namespace }}.svc:8501"}
   - {name: CONSUL_TLS_SERVER_NAME, value: server.{{ .Values.datacenter }}.consul}
   - {name: CONSUL_CACERT, value: /praetor/ca.pem}
