@@ -22,7 +22,7 @@ public class DroppedTaskTests
         "KeyCache._fetching", "KeyStream._receiving", "MemoryGuard._collection", "OsServiceProbe._asking",
         "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
         "Sampler.Settled", "UdpLoop._begun", "Upload._copying", "Upload._reported",
-        "ChildRestart._restoring",
+        "ChildRestart._restoring", "Runs.Last",
         "AbandonedRestores._abort", "ConsulChild._exit", "InertAgent._comparing", "MovingHost._checking", "SwitchRun._action",
     ];
 
