@@ -66,7 +66,7 @@ internal sealed record KubePod
         Ports.Concat(SidePorts).FirstOrDefault(each => each.Name == port)?.Port ?? Kubernetes.Annotations.PortOf(port);
 
     /// <summary>True if connections to a port are led to its sidecar.</summary>
-    public bool Guards(int port) => IsRedirected && port is not (RouteTexts.ProxyPort or RouteTexts.StatusPort)
+    public bool Guards(int port) => IsRedirected && port is not (SidecarPorts.Mesh or SidecarPorts.Status)
         && !Array.Exists(OpenPorts, open => open.First <= port && port <= open.Last);
 
     public static Dictionary<string, string> LabelsIn(JsonElement labels) =>
@@ -111,10 +111,11 @@ internal sealed record KubePod
 
     private static KubePort PortOf(JsonElement port) => new(port.Text("name"), (int)port.Number("containerPort"), 0);
 
+    /// <summary>Only the address of its node counts as a hostIP, or a pod could draw the calls of all sidecars to any address.</summary>
     private static HostPort? HostPortOf(JsonElement port, string ofNode)
     {
-        string address = port.Text("hostIP") is not ("" or Hosts.Any4 or Hosts.Any6) and var own ? own : ofNode;
-        return port.Number("hostPort") is > 0 and long number && address.Length > 0 ? new(address, (int)number, PortOf(port).Port) : null;
+        bool isAtNode = ofNode.Length > 0 && (port.Text("hostIP") is "" or Hosts.Any4 or Hosts.Any6 || port.Text("hostIP") == ofNode);
+        return isAtNode && port.Number("hostPort") is > 0 and long number ? new(ofNode, (int)number, PortOf(port).Port) : null;
     }
 
     /// <summary>A flag has one or two hyphens, and its value after = or in the next word.</summary>
@@ -125,7 +126,7 @@ internal sealed record KubePod
         foreach ((string flag, string value) in words.Zip(words.Skip(1)))
         {
             int[] range = Array.ConvertAll(value.Split(':', 2), Kubernetes.Annotations.PortOf);
-            if (flag.TrimStart('-') == ExcludesPort && range[0] > 0 && range is not [RouteTexts.StatusPort])
+            if (flag.TrimStart('-') == ExcludesPort && range[0] > 0 && range is not [SidecarPorts.Status])
                 yield return (range[0], range[^1]);
         }
     }

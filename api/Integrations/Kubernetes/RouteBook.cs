@@ -45,7 +45,7 @@ internal sealed class RouteBook(string owner)
 
     /// <summary>
     /// Returns some differences. Callers follow routes only while <see cref="RouteTexts.Complete"/> is there, so that is written last and
-    /// deleted first. Otherwise, a new route is written before the one that it replaces is deleted.
+    /// deleted first. No other route is deleted while one is missing, which may be its replacement.
     /// </summary>
     public List<SyncChange> Next(int most)
     {
@@ -53,8 +53,10 @@ internal sealed class RouteBook(string owner)
             return [];
         if (_surplus.Contains(RouteTexts.Complete))
             return [Change(SyncStep.Delete, RouteTexts.Complete)];
+        if (_missing.Count == 0)
+            return [.. _surplus.Take(most).Select(route => Change(SyncStep.Delete, route))];
         IEnumerable<string> missing = _missing.Where(route => route != RouteTexts.Complete || _missing.Count == 1);
-        return [.. missing.Select(route => Change(SyncStep.Set, route)).Concat(_surplus.Select(Deletion)).Take(most)];
+        return [.. missing.Take(most).Select(route => Change(SyncStep.Set, route))];
     }
 
     public void Written(SyncChange change)
@@ -66,8 +68,6 @@ internal sealed class RouteBook(string owner)
             _held.Add(route);
         Compare(route);
     }
-
-    private SyncChange Deletion(string route) => Change(SyncStep.Delete, route);
 
     private SyncChange Change(SyncStep step, string route) =>
         new(step, new(new ServiceRecord { Id = route, Name = RouteTexts.Service, Meta = SyncedInstance.MetaOf(owner) }));

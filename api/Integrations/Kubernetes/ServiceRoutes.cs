@@ -57,7 +57,7 @@ internal sealed class ServiceRoutes
         var reach = new Reach(targets, accounts, servicePort);
         AddPlace(RouteTexts.Place(clusterIp, port.Port), reach, _service.IsNodeLocal);
         foreach (string address in _service.ExternalIps.Concat(_service.VirtualIngress).Where(IsOfFamily))
-            AddPlace(RouteTexts.Place(address, port.Port), reach, isNodeLocal: false);
+            AddPlace(RouteTexts.ClaimedPlace(address, port.Port), reach, isNodeLocal: false);
         if (port.NodePort > 0 && clusterIp == _service.ClusterIp)
             AddPlace(RouteTexts.Place(RouteTexts.AnyNode, port.NodePort), reach, isNodeLocal: false);
     }

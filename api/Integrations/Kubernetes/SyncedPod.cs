@@ -88,7 +88,7 @@ internal sealed class SyncedPod
             yield return RouteTexts.Open(address, first, last);
         foreach (HostPort port in Source.HostPorts)
         {
-            string place = RouteTexts.Place(port.Address, port.Port);
+            string place = RouteTexts.ClaimedPlace(port.Address, port.Port);
             yield return Source.Guards(port.Target) ? RouteTexts.Account(place, Name!)
                 : RouteTexts.Endpoint(place, address, port.Target, "");
         }
@@ -148,7 +148,7 @@ internal sealed class SyncedPod
             Kind = ServiceKinds.ConnectProxy,
             Id = PodIdentity.IdOf(service.Name + PodIdentity.ProxySuffix, Source.Name),
             Name = service.Name + PodIdentity.ProxySuffix,
-            Port = RouteTexts.ProxyPort,
+            Port = SidecarPorts.Mesh,
             Tags = [.. service.Tags!.Where(static tag => !PodTags.IsReserved(tag)), .. wishes],
             Meta = meta,
             TaggedAddresses = front is { ClusterIp.Length: > 0, Ports: [var first, ..] }
@@ -182,7 +182,7 @@ internal sealed class SyncedPod
     /// <summary>Finds the calls that Kubernetes would deliver, and the mesh cannot.</summary>
     private void CheckShape(List<KubeService> services)
     {
-        int[] taken = [RouteTexts.ProxyPort, RouteTexts.StatusPort, Source.IsRedirected ? RouteTexts.OutboundPort : 0];
+        int[] taken = [SidecarPorts.Mesh, SidecarPorts.Status, Source.IsRedirected ? SidecarPorts.Outbound : 0];
         if (Source.Ports.Concat(Source.SidePorts).FirstOrDefault(each => taken.Contains(each.Port)) is { } port)
             _faults.Add($"a container declares the port {port.Port}, which its sidecar needs");
         bool IsOfOtherFamily(KubeService service) => service.ClusterIp.Length > 0 && Source.Address.Length > 0

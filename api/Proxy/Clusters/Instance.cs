@@ -8,6 +8,7 @@ using Praetor.Api.Proxy.Security;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Pods;
 
 namespace Praetor.Api.Proxy.Clusters;
 
@@ -118,12 +119,11 @@ internal sealed class Instance
 
     private Task<Link> DialAsync(string host, CancellationToken cancellation)
     {
+        int port = host.Length > 0 && host == Cluster.Plan.OwnAddress ? SidecarPorts.Mesh : Endpoint.Port;
         if (Cluster.Plan.SourceAddress.Length == 0 || !IPAddress.TryParse(host, out IPAddress? target))
-            return Link.DialAsync(host, Endpoint.Port, Cluster.UseEventLoops, cancellation);
+            return Link.DialAsync(host, port, Cluster.UseEventLoops, cancellation);
         IPAddress source = IPAddress.Parse(Cluster.Plan.SourceAddress);
-        IPAddress from = source.AddressFamily == target.AddressFamily ? source
-            : target.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Parse(PlanCluster.OtherLoopback)
-            : throw new SocketException((int)SocketError.AddressNotAvailable);
-        return Link.DialAsync(new IPEndPoint(target, Endpoint.Port), from, Cluster.UseEventLoops, cancellation);
+        IPAddress from = source.AddressFamily == target.AddressFamily ? source : IPAddress.Parse(PlanCluster.OtherLoopback);
+        return Link.DialAsync(new IPEndPoint(target, port), from, Cluster.UseEventLoops, cancellation);
     }
 }

@@ -17,7 +17,7 @@ internal sealed record ListenerRules(PlanListener Plan, Entrance[] Entrances, Ac
     public bool NeedsServerName(Connection connection) =>
         Array.Find(Entrances, entrance => entrance.FitsAddresses(connection)) is { } first
         && (first.Plan.IsByServerName || first.Plan.ServerNames.Count > 0 || (first.IsPublicTls && Entrances.Length > 1))
-        && Pods?.EntranceFor(connection.OriginalDestination) is null;
+        && Pods?.EntranceFor(connection) is null;
 
     /// <summary>True if the client may be a plain one, which waits for the server.</summary>
     public bool IsAtSharedPort(Connection connection) =>
@@ -26,7 +26,7 @@ internal sealed record ListenerRules(PlanListener Plan, Entrance[] Entrances, Ac
     /// <summary>Returns the entrance of a connection; null for none.</summary>
     public Entrance? Find(Connection connection)
     {
-        if (Pods?.EntranceFor(connection.OriginalDestination) is { } routed)
+        if (Pods?.EntranceFor(connection) is { } routed)
             return routed;
         Func<string, bool> fits = pattern => HostRoutes.Fits(connection.ServerName, pattern);
         Entrance? first = Array.Find(Entrances, entrance => entrance.FitsAddresses(connection) && (entrance.Plan.ServerNames.Count == 0 || entrance.Plan.ServerNames.Any(fits)));

@@ -9,6 +9,9 @@ namespace Praetor.Api.Proxy.Listeners;
 internal sealed class PodRouter
 {
     private readonly Entrance _byRoutes;
+
+    /// <summary>The entrances for virtual addresses and destinations.</summary>
+    private readonly Entrance[] _withAddresses;
     private readonly Dictionary<string, Entrance> _byServicePort = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Cluster> _byServerName = new(StringComparer.Ordinal);
     private readonly PlanParts _parts;
@@ -20,6 +23,7 @@ internal sealed class PodRouter
     private PodRouter(Entrance byRoutes, Cluster pods, Entrance[] entrances, PlanParts parts)
     {
         _byRoutes = byRoutes;
+        _withAddresses = Array.FindAll(entrances, static each => each.Plan.Addresses.Count > 0);
         _pods = pods;
         _parts = parts;
         _layout = parts.Plan with { Clusters = [] };
@@ -44,9 +48,11 @@ internal sealed class PodRouter
             : null;
 
     /// <summary>Returns null if routes say nothing of the destination.</summary>
-    public Entrance? EntranceFor(IPEndPoint? destination)
+    public Entrance? EntranceFor(Connection connection)
     {
-        if (destination is null || Routes.Find(destination) is not { } place)
+        if (connection.OriginalDestination is not { } destination || Routes.Find(destination) is not { } place)
+            return null;
+        if (place.IsClaimed && Array.Exists(_withAddresses, each => each.FitsAddresses(connection)))
             return null;
         Entrance? ofService = _byServicePort.GetValueOrDefault(place.ServicePort);
         return ofService is null || (place.HasPolicy && ofService.Plan.YieldsToPolicy) ? _byRoutes : ofService;

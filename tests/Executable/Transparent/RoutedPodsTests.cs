@@ -79,6 +79,30 @@ public sealed class RoutedPodsTests(ThreePods pods) : IClassFixture<ThreePods>
         Assert.Equal([AtB], (await Task.WhenAll(Enumerable.Range(0, 9).Select(_ => CallAsync("10.96.0.3")))).Distinct());
     }
 
+    [Fact]
+    public async Task A_request_to_a_Service_may_reach_its_own_caller()
+    {
+        await BeginAsync("'Protocol':'http'");
+        await pods.EntryAsync('a', PodTags.Guarded, PodTags.Behind("shop/own:80", isUsable: true));
+        await pods.RouteAsync("10.96.0.4:80 service shop/own:80");
+        await pods.RouteAsync("10.96.0.4:80 account db");
+
+        await UntilAsync("a:80 from 10.9.1.2", () => CallAsync("10.96.0.4"));
+    }
+
+    [Fact]
+    public async Task A_claim_to_an_address_takes_no_call_from_a_pod_or_a_virtual_address()
+    {
+        await BeginAsync();
+        string ofMesh = await pods.A.RunAsync($"dig +short -p 8600 @{ThreePods.NodeAddress} db.virtual.consul");
+        foreach (string address in new[] { "10.9.2.2", ofMesh, "192.0.2.1" })
+            await pods.RouteAsync(RouteTexts.Endpoint(RouteTexts.ClaimedPlace(address, 80), ThreePods.NodeAddress, 80, ""));
+        await UntilAsync(AtNode, () => CallAsync("192.0.2.1"));
+
+        await UntilAsync(AtB, () => CallAsync("10.9.2.2"));
+        await UntilAsync(AtB, () => CallAsync(ofMesh));
+    }
+
     [Theory]
     [InlineData("10.9.2.2", AtB)]
     [InlineData("10.9.3.2", "c:80 from 10.9.3.2")]

@@ -46,7 +46,7 @@ public sealed class ThreePods : IAsyncLifetime
         Assert.Equal("", await Node.RunAsync($"ip address add {NodeAddress} dev lo; echo 1 > /proc/sys/net/ipv4/ip_forward"));
         Node.Start(App.Replace("NAME", "node"));
         Node.Start($"{Repository.Program} agent -dev -node=node -bind={NodeAddress} -client={NodeAddress} -hcl='acl {{ enabled = true, "
-            + "default_policy = \"deny\", tokens { initial_management = \"root\" } }'");
+            + "default_policy = \"deny\", tokens { initial_management = \"root\", dns = \"root\" } }'");
         await AcceptLoginsAsync();
         await PutAsync("config", "{'Kind':'mesh','AllowEnablingPermissiveMutualTLS':true}");
         foreach (string route in new[] { "10.9.1.2 pod db", "10.9.2.2 pod db", "10.9.3.2 direct db 80", RouteTexts.Complete })

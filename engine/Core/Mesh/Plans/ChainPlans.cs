@@ -149,15 +149,15 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         if (IsExported)
             tls = DiscoveryChain.HasRequests(chain.Protocol) ? tls with { Certificate = MeshGatewayPlanner.Certificate } : null;
         if (target.Name.Datacenter == builder.Request.Datacenter)
-            return cluster with { Source = SourceOf(target), Tls = tls };
+            return WithSource(cluster with { Tls = tls }, target.Name.Service, target.Subset);
         var remote = new PlanRemote(target.Name.Datacenter, target.Name.Service, target.Subset, target.MeshGatewayMode);
         return cluster with { Source = target.MeshGatewayMode == "local" ? new MeshGatewayEndpoints() : null, Remote = remote, Tls = tls };
     }
 
-    private EndpointSource SourceOf(ChainTarget target) =>
-        ServicePort.Length > 0 && target.Name.Service.Equals(chain.Service, StringComparison.OrdinalIgnoreCase)
-            ? new ServicePortEndpoints(target.Name.Service, ServicePort, target.Subset)
-            : new ServiceEndpoints(target.Name.Service, target.Subset);
+    private PlanCluster WithSource(PlanCluster cluster, string service, ResolverSubset? subset) =>
+        ServicePort.Length > 0 && service.Equals(chain.Service, StringComparison.OrdinalIgnoreCase)
+            ? cluster with { Source = new ServicePortEndpoints(service, ServicePort, subset), OwnAddress = builder.Registration!.Address }
+            : cluster with { Source = new ServiceEndpoints(service, subset) };
 
     /// <summary>Only sidecars that have the port are endpoints: any other would take the call for one to its default port.</summary>
     private PlanCluster ToPort(PlanCluster cluster, ChainTarget target)

@@ -36,6 +36,9 @@ public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
     /// <summary>For a service on loopback: the address from which it is called, so that no caller is localhost. Optional.</summary>
     public string SourceAddress { get; init; } = "";
 
+    /// <summary>The address of the caller's pod. No rule redirects a call to it, so that goes to its sidecar's port. Optional.</summary>
+    public string OwnAddress { get; init; } = "";
+
     /// <summary>Name of the prepared query that finds the instances. Optional.</summary>
     public string Query { get; init; } = "";
 

@@ -120,8 +120,8 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         ConnectTimeoutNs = _config.LocalConnectTimeoutMs > 0 ? _config.LocalConnectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs,
         Endpoints = [socket.Length > 0 ? new PlanEndpoint(socket, 0, true, 1) : new PlanEndpoint(LocalAddress, port, true, 1)],
         SecondAddress = _proxy.LocalServiceAddress.Length + socket.Length > 0 ? ""
-            : builder.IsDualStack ? Hosts.Loopback6
             : builder.Request.IsForPod ? registration.Address
+            : builder.IsDualStack ? Hosts.Loopback6
             : "",
         SourceAddress = builder.Request.IsForPod && !PodTags.Has(registration, PodTags.Localhost)
             ? Texts.FirstOf(registration.Address, PlanCluster.OtherLoopback)

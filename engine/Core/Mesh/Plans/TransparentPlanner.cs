@@ -16,18 +16,20 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     private const int DefaultPort = 15001;
 
     private readonly List<PlanEntrance> _entrances = [];
-    private readonly bool _followsRoutes = RoutedPlanner.Applies(builder);
+
+    /// <summary>The node of the sync whose routes it follows; null if it follows none.</summary>
+    private readonly string? _routedNode = RoutedPlanner.Applies(builder) ? builder.Registration!.Node : null;
 
     /// <summary>Adds the listener.</summary>
     /// <param name="explicitly">Services with a listener of their own.</param>
     public void AddListener(IReadOnlySet<string> explicitly)
     {
         string[] callable = [.. builder.CallableBy(service)];
-        if (_followsRoutes)
+        if (_routedNode is not null)
             _entrances.AddRange(new RoutedPlanner(builder, central, service).Entrances(callable));
         foreach (string name in callable)
         {
-            if (explicitly.Contains(name) || (!_followsRoutes && string.Equals(name, service, StringComparison.OrdinalIgnoreCase)))
+            if (explicitly.Contains(name) || (_routedNode is null && string.Equals(name, service, StringComparison.OrdinalIgnoreCase)))
                 continue;
             if (builder.Ask(new VirtualAddressRead(name)) is VirtualIp address && builder.MayRead(address.Service))
                 AddService(address);
@@ -58,33 +60,36 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         CallSettings settings = central.CallsTo(new ServiceUpstream { DestinationName = address.Service });
         if (builder.Compile(address.Service, "", settings.Overrides) is not { } chain)
             return;
-        // Routes have the addresses of such pods and of their Services.
-        bool hasRoutes = _followsRoutes && RoutedPlanner.ServicePortsOf(builder, address.Service) is not null;
-        string[] tagged = hasRoutes ? [] : (builder.AboutEndpoints(address.Service, TaggedAddresses) as Sequence<string>)?.Items ?? [];
+        string[] tagged = (builder.AboutEndpoints(address.Service, TaggedAddresses(_routedNode)) as Sequence<string>)?.Items ?? [];
         string[] all = [.. Own(address), .. address.Manual.Union(tagged.Where(each => MayBeClaimed(each, address.Ranges)))];
         var plans = new ChainPlans(builder, chain, service, settings.Known.Limits, settings.Known.PassiveHealthCheck);
         _entrances.Add(plans.Entrance() with { Addresses = all });
         builder.Envoy?.AddRedirected(address.Address, address.Service, hasRules: !chain.IsDefault);
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
-        {
-            if (!hasRoutes)
-                AddDirect(target);
-        }
+            AddDirect(target);
     }
 
     private string[] Own(VirtualIp address) => builder.IsDualStack ? [address.Address, address.Address6] : [address.Address];
 
     /// <summary>Kubernetes gives each service an address of its own. Null if there is none.</summary>
-    private static Sequence<string>? TaggedAddresses(ServiceView view)
+    private static Func<ServiceView, object?> TaggedAddresses(string? routedNode) => view =>
     {
-        const string Key = "tagged virtual addresses";
-        Sequence<string> found = view.Derived.Find<Sequence<string>>(Key) ?? view.Derived.Keep(Key, new Sequence<string>([.. view.Instances
+        string key = $"tagged virtual addresses {routedNode}";
+        Sequence<string> found = view.Derived.Find<Sequence<string>>(key) ?? view.Derived.Keep(key, new Sequence<string>([.. view.Instances
+            .Where(instance => !IsRouted(instance, routedNode))
             .Select(static instance => instance.Service.TaggedAddresses?.GetValueOrDefault("virtual")?.Address)
             .OfType<string>().Distinct(StringComparer.Ordinal)]));
         return found.Items.Length > 0 ? found : null;
-    }
+    };
 
-    private static Func<ServiceView, object?> AddressesOf(ResolverSubset? subset) => view => EndpointPlans.Of(view, subset).Addresses;
+    private static Func<ServiceView, object?> AddressesOf(ResolverSubset? subset, string? routedNode) => routedNode is null
+        ? view => EndpointPlans.Of(view, subset).Addresses
+        : view => EndpointPlans.Shared(view, $"without routes {routedNode} {subset?.Filter}",
+            all => EndpointPlans.Select(all, subset).Where(instance => !IsRouted(instance, routedNode))).Addresses;
+
+    /// <summary>Routes have the addresses of such a pod and of its Services, and know their ports.</summary>
+    private static bool IsRouted(ServiceInstance instance, string? routedNode) =>
+        instance.Service.Node == routedNode && PodTags.Has(instance.Service, PodTags.Routed);
 
     /// <summary>An instance must not attract the calls to the virtual address of another service.</summary>
     private static bool MayBeClaimed(string address, VirtualRanges ranges) => GoAddress.TryParse(address, out IPAddress? parsed)
@@ -94,7 +99,8 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     private void AddDirect(ChainTarget target)
     {
         builder.Request.Admit(target.Subset?.Filter);
-        string[] addresses = (builder.AboutEndpoints(target.Name.Service, AddressesOf(target.Subset)) as Sequence<string>)?.Items ?? [];
+        object? found = builder.AboutEndpoints(target.Name.Service, AddressesOf(target.Subset, _routedNode));
+        string[] addresses = (found as Sequence<string>)?.Items ?? [];
         if (addresses.Length == 0 || !builder.MayRead(target.Name.Service))
             return;
         string cluster = PlanCluster.DirectPrefix + target.ClusterName;

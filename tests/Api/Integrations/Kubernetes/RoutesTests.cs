@@ -5,7 +5,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Integrations.Kubernetes;
 
-/// <summary>The routes that the sync writes, and their order (kubernetes 6.4). The generator of applications judges where they lead.</summary>
+/// <summary>The routes that the sync writes, and their order (kubernetes 6.4). The generator judges where they lead.</summary>
 public class RoutesTests
 {
     private const string Transparent = """ "initContainers": [{"name": "praetor-redirect"}], """;
@@ -142,6 +142,18 @@ public class RoutesTests
 
         Assert.DoesNotContain(PodTags.Localhost, _catalog[OldSidecar.Id].Tags!);
         Assert.Contains(_model.Problems(), problem => problem.Contains("service-name is no name"));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("192.0.2.1", true)]
+    [InlineData("10.96.0.9", false)]
+    public void A_host_port_has_a_route_only_at_the_address_of_its_node(string address, bool hasRoute)
+    {
+        Begin(Kube.Pod(spec: Transparent, status: """ "podIP": "10.0.0.1", "hostIP": "192.0.2.1" """)
+            .Replace("9090", $"9090, \"hostPort\": 90, \"hostIP\": \"{address}\""));
+
+        Assert.Equal(hasRoute ? ["claimed-192.0.2.1:90 account web--shop"] : [], Routes().Where(each => each.Contains(":90 ")));
     }
 
     [Theory]
