@@ -12,7 +12,7 @@ if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(
 if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, string withheld, _, ..])
     return CliIo.OfProcess().Fail($"==> {TiedProcess.Become(parent, withheld, args[3..])}");
 if (args is ["connect", "proxy", ..] || (args is ["agent", ..] && YoungHeap.CrowdsHeap))
-    YoungHeap.Shrink(isCrowded: args is ["agent", ..]);
+    YoungHeap.Shrink();
 // A reload may be sent as soon as the process exists, and reading the configuration takes a while.
 if (args is ["agent", ..])
     ProcessSignals.SurviveHangUp();

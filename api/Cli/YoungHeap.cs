@@ -16,7 +16,8 @@ internal static partial class YoungHeap
 
     /// <summary>
     /// The size from which an object is large. Garbage takes a small heap to its limit, and the memory that a collection then frees serves
-    /// only small objects at first. So a large one can fail although there is room.
+    /// only small objects at first. So a large one can fail although there is room. In the sidecar of a pod, each change of its routes
+    /// would leave a large array, and those are collected late.
     /// </summary>
     private const string LargeVariable = "DOTNET_GCLOHThreshold";
 
@@ -30,8 +31,7 @@ internal static partial class YoungHeap
     public static bool CrowdsHeap => HostShape.Current.ReadBytes < 20 << 20;
 
     /// <summary>Returns only if the size is set already, or cannot be set. Call it before anything is read or written.</summary>
-    /// <param name="isCrowded">True to make the buffers of answers small objects, too.</param>
-    public static void Shrink(bool isCrowded)
+    public static void Shrink()
     {
         const string CommandLine = "/proc/self/cmdline";
         // Without an address, the loader itself was started, and path and arguments may not belong together.
@@ -41,8 +41,7 @@ internal static partial class YoungHeap
             return;
         }
 
-        if (isCrowded)
-            _ = SetVariable(LargeVariable, LargeSize, overwrites: 0);
+        _ = SetVariable(LargeVariable, LargeSize, overwrites: 0);
         string?[] arguments = [.. File.ReadAllText(CommandLine).Split('\0').SkipLast(1), null];
         if (SetVariable(Variable, Size, overwrites: 1) == 0)
             _ = Exec(AuxiliaryValue(StartedPath), arguments);

@@ -10,6 +10,7 @@ using Praetor.Api.Proxy.Requests;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Runtime.Admission;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Cli.Commands.Connect.Pod;
@@ -79,6 +80,10 @@ internal sealed partial class PodSidecar(string pod, LoggedInCalls calls, PodPro
         if (meta.Text(SyncedPod.NoteKey) is [_, ..] note)
             Note(_log, note);
         await proxy.FollowAsync(new ProxySource(entry.Id, entry.AskAsync) { LogsIn = true });
+        while (proxy.Plan is null)
+            await time.Delay(s_startLook, stopping);
+        // The first plan has the routes of all pods, and its garbage would stay in each of them. No call waits for this pause yet.
+        new ProcessHeap().Tend(Upkeep.Compaction);
         while (true)
             await time.Delay(Timeout.InfiniteTimeSpan, stopping);
     }
