@@ -1,0 +1,28 @@
+# shellcheck shell=bash
+# The stories of drawn applications, for stories.sh. The folder $PRAETOR_SIM_EXPORT has a file for each seed.
+: "${here:?}" "${image:?}"
+
+permissive='[{"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": true}]'
+
+# run_seed FILE STEPS [FAULT...]
+run_seed() { python3 "$here/generated.py" "$@"; }
+
+generated() {
+  local file
+  install --set mesh.enabled=true --set server.replicas=1 --set-json "mesh.configEntries=$permissive"
+  check "permissive mode may be used" eventually inside praetor config read -kind=mesh -name=mesh
+  for file in "${PRAETOR_SIM_EXPORT:?}"/*.json; do
+    check "the mesh changes no allowed call of the seed $(basename "$file" .json)" run_seed "$file" "${PRAETOR_STEPS:-4}"
+    sed 's/^/        /' check.out
+  done
+}
+
+# The last release routes by accounts, so the judge must find its faults.
+generated_previous() {
+  chart=${PRAETOR_PREVIOUS_CHART:?} install --set image.tag=previous --set mesh.enabled=true --set server.replicas=1 \
+    --set-json "mesh.configEntries=$permissive"
+  check "permissive mode may be used" eventually inside praetor config read -kind=mesh -name=mesh
+  check "calls reach the wrong pod, the wrong port, and no pod of their own account" \
+    run_seed "${PRAETOR_SIM_EXPORT:?}/2.json" 1 WrongPod WrongPort LostWithinAccount
+  sed 's/^/        /' check.out
+}
