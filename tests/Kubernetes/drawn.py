@@ -52,14 +52,6 @@ def is_running(pod: Json) -> bool:
     return "podIP" in pod["status"] and any("running" in each["state"] for each in pod["status"].get("containerStatuses", []))
 
 
-def is_same_pod(old: Json, new: Json | None) -> bool:
-    """Of a pod that stays, only the labels and the state can change."""
-    if new is None or (is_terminating(old) and not is_terminating(new)):
-        return False
-    parts = (("spec", "containers"), ("spec", "nodeName"), ("metadata", "annotations"), ("status", "podIP"))
-    return all(old[outer][inner] == new[outer][inner] for outer, inner in parts)
-
-
 def create_namespaces() -> None:
     """What exists stays as it is."""
     authority = {"metadata": {"name": "praetor-ca"}, "data": {"ca.pem": Path("cluster/consul-agent-ca.pem").read_text()}}
@@ -86,7 +78,7 @@ class Deployment:
         self.entries: list[Json] = []
         nodes = kubernetes("GET", "/api/v1/nodes")["items"]
         self.nodes = {drawn: node["metadata"]["name"] for drawn, node in zip(drawn_nodes, nodes, strict=False)}
-        self.addresses = {
+        self.addresses: dict[str, str] = {
             drawn: next(each["address"] for each in node["status"]["addresses"] if each["type"] == "InternalIP")
             for drawn, node in zip(drawn_nodes.values(), nodes, strict=False)
         }
@@ -114,7 +106,8 @@ class Deployment:
         return [name for name, pod in self.pods.items() if is_ready(pod) != is_ready(live[name])]
 
     def apply_pods(self, wanted: dict[str, Json]) -> None:
-        gone = [name for name, old in self.pods.items() if not is_same_pod(old, wanted.get(name))]
+        staying = {pod["metadata"]["uid"] for pod in wanted.values()}
+        gone = [name for name, old in self.pods.items() if old["metadata"]["uid"] not in staying]
         for name in gone:
             kubernetes("DELETE", path_of(self.pods.pop(name)) + "?gracePeriodSeconds=1")
         if not wait_for(lambda: live_pods().keys().isdisjoint(gone), 90):
@@ -137,6 +130,7 @@ class Deployment:
 
     def manifest_of(self, pod: Json) -> Json:
         made = copy.deepcopy({key: value for key, value in pod.items() if key != "status"})
+        del made["metadata"]["uid"]
         if not self.has_mesh:
             del made["metadata"]["annotations"]
         spec = made["spec"]

@@ -53,9 +53,7 @@ def judge_mesh(call: Json, answers: set[str]) -> set[str]:
         faults.add("CallerIsLocalhost")
     if call["hasAffinity"] and len(seen) > 1:
         faults.add("NoAffinity")
-    due = {place for place, promise in call["promises"].items() if promise == "Arrives"}
-    misses_one = not call["hasAffinity"] and not due <= seen
-    if misses_one or (FAILS in seen and due == set(call["plain"])):
+    if not seen.issuperset(call["due"]) or (FAILS in seen and not call["mayFail"]):
         faults.add("LostWithinAccount" if call["isWithinAccount"] else "Lost")
     return faults
 

@@ -56,6 +56,9 @@ internal sealed record Pod(string Namespace, string Name, string Account)
 {
     public string Key => $"{Namespace}/{Name}";
 
+    /// <summary>Tells it from earlier pods of its name.</summary>
+    public string Uid { get; init; } = "";
+
     /// <summary>Its name in the mesh.</summary>
     public string Identity => $"{Account}--{Namespace}";
 
@@ -128,6 +131,9 @@ internal sealed record Front(string Namespace, string Name, string Type)
 
     public bool IsExternallyLocal { get; init; }
 
+    /// <summary>True for the trafficDistribution PreferSameNode.</summary>
+    public bool PrefersSameNode { get; init; }
+
     public bool PublishesUnready { get; init; }
 
     public bool Selects(Pod pod) => pod.Namespace == Namespace && Selector.Count > 0 && Selector.All(pod.Labels.Contains);
@@ -164,6 +170,10 @@ internal readonly record struct Dial(string Address, int Port)
 /// <summary>A port of a pod.</summary>
 internal readonly record struct Place(Pod Pod, int Port)
 {
+    public bool Equals(Place other) => Pod.Uid == other.Pod.Uid && Port == other.Port;
+
+    public override int GetHashCode() => HashCode.Combine(Pod.Uid, Port);
+
     public override string ToString() => $"{Pod.Name}:{Port}";
 }
 

@@ -6,20 +6,19 @@ namespace Praetor.Tests.Integrations.Kubernetes.Applications;
 [Seeded]
 public sealed class ApplicationTests
 {
-    private static IEnumerable<int> Seeds => Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 60));
-
-    private static SyncRules Rules => new() { HasMesh = true };
+    private static readonly SyncRules s_byKubernetes = new() { HasMesh = true, Routing = MeshRouting.Kubernetes };
+    private static readonly SyncRules s_byAccounts = s_byKubernetes with { Routing = MeshRouting.Accounts };
 
     [Fact]
     public void An_allowed_call_arrives_where_it_would_without_the_mesh_and_no_other_does()
     {
         List<Finding> findings = [];
         Dictionary<Promise, int> counts = [];
-        foreach (int seed in Seeds)
+        foreach (int seed in Enumerable.Range(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 60)))
         {
             if (Environment.GetEnvironmentVariable("PRAETOR_SIM_EXPORT") is [_, ..] folder)
-                File.WriteAllText(Path.Combine(folder, $"{seed}.json"), Export.Of(seed, Rules));
-            findings.AddRange(new Judge(seed, Rules, counts).Findings().DistinctBy(static finding => finding.Fault));
+                File.WriteAllText(Path.Combine(folder, $"{seed}.json"), Export.Of(seed, s_byKubernetes));
+            findings.AddRange(new Judge(seed, s_byKubernetes, counts).Findings().DistinctBy(static finding => finding.Fault));
         }
 
         TestContext.Current.TestOutputHelper!.WriteLine(string.Join(", ", counts));
@@ -37,5 +36,6 @@ public sealed class ApplicationTests
     [InlineData(Fault.DeniedPasses)]
     [InlineData(Fault.NoAffinity)]
     public void The_judge_finds_the_faults_of_routing_by_accounts(Fault fault) => Assert.Contains(
-        Enumerable.Range(1, 50).SelectMany(static seed => new Judge(seed, Rules, []).Findings()), finding => finding.Fault == fault);
+        Enumerable.Range(1, 50).SelectMany(static seed => new Judge(seed, s_byAccounts, []).Findings()),
+        finding => finding.Fault == fault);
 }

@@ -17,6 +17,7 @@ internal sealed class Drawing(Random random)
     private readonly int _oddPercent = random.Next(2) == 0 ? 3 : 20;
 
     private int _serial;
+    private int _starts;
 
     public bool Chance(int percent) => random.Next(100) < percent;
 
@@ -42,6 +43,7 @@ internal sealed class Drawing(Random random)
     /// <summary>Returns a new pod with the name and the template of the given one.</summary>
     public Pod Started(Application application, Pod pod) => pod with
     {
+        Uid = $"00000000-0000-4000-8000-{++_starts:d12}",
         Node = Any([.. Application.Nodes.Keys]),
         Address = Chance(5) ? "" : FreeAddress(application),
         Ports = [.. pod.Ports.Select(port => port.HostPort > 0 ? port with { HostPort = HostPort(application, port) } : port)],
@@ -95,6 +97,7 @@ internal sealed class Drawing(Random random)
         HasAffinity = front.ClusterIp.Length > 0 && Chance(12),
         IsInternallyLocal = Chance(12),
         IsExternallyLocal = front.Type != "ClusterIP" && Chance(30),
+        PrefersSameNode = front.OwnSlice is null && Chance(10),
         PublishesUnready = Chance(12),
     };
 

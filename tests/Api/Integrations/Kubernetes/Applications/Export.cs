@@ -16,7 +16,7 @@ internal static class Export
         Application application = step.Application;
         var cluster = new PlainCluster(application);
         mesh.Follow(cluster, step.HasNewWriter);
-        var promises = new Promises(application, mesh.MainPortOf);
+        var promises = new Promises(cluster, mesh.MainPortOf);
         return new
         {
             description = step.Description,
@@ -26,11 +26,11 @@ internal static class Export
                      where front.OwnSlice is not null
                      select Manifests.Of(front, front.OwnSlice!),
             entries = application.Accounts.SelectMany(Manifests.Of),
-            calls = Judge.CallsIn(cluster).Select(call => Of(call, cluster, promises)).ToList(),
+            calls = Judge.CallsIn(cluster).Select(call => Of(call, cluster, promises.Of(call))).ToList(),
         };
     }
 
-    private static object Of(Call call, PlainCluster cluster, Promises promises)
+    private static object Of(Call call, PlainCluster cluster, Expectation expected)
     {
         List<Place?> places = cluster.Reach(call.Caller, call.Dial);
         return new
@@ -39,11 +39,13 @@ internal static class Export
             address = call.Dial.Address,
             port = call.Dial.Port,
             path = call.Path,
-            hasAffinity = cluster.FrontAt(call.Dial)?.HasAffinity == true,
-            isWithinAccount = Judge.IsWithinAccount(call, places),
-            choices = places.Count,
+            choices = Math.Max(places.Count, expected.Places.Count),
             plain = places.Select(static place => place is { } at && Promises.Listens(at) ? $"{at}" : "fails").Distinct(),
-            promises = places.OfType<Place>().Distinct().ToDictionary(static at => $"{at}", at => $"{promises.Of(call, at)}"),
+            promises = expected.Places.ToDictionary(static each => $"{each.Key}", static each => $"{each.Value}"),
+            due = expected.Due.Select(static place => $"{place}"),
+            mayFail = expected.MayFail,
+            hasAffinity = expected.HasAffinity,
+            isWithinAccount = expected.IsWithinAccount,
         };
     }
 }

@@ -56,9 +56,6 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
                select new Call(caller, dial, path);
     }
 
-    public static bool IsWithinAccount(Call call, List<Place?> plain) =>
-        plain is [{ Pod: var pod }] && pod.Address == call.Dial.Address && pod != call.Caller && pod.Identity == call.Caller.Identity;
-
     public IEnumerable<Finding> Findings()
     {
         PlainCluster? before = null;
@@ -69,8 +66,8 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
             IReadOnlyDictionary<string, PlannedProxy> oldPlans = _mesh.Plans;
             _mesh.Follow(cluster, step.HasNewWriter);
             var sidecars = new Sidecars(cluster, _mesh);
-            var promises = new Promises(step.Application, _mesh.MainPortOf);
-            IEnumerable<Finding> found = CallsIn(cluster).SelectMany(call => Compare(call, cluster, sidecars.WaysOf(call), promises))
+            var promises = new Promises(cluster, _mesh.MainPortOf);
+            IEnumerable<Finding> found = CallsIn(cluster).SelectMany(call => Compare(call, promises.Of(call), sidecars.WaysOf(call)))
                 .Concat(before is null ? [] : Costs(step, before, cluster, oldPlans));
             foreach (Finding finding in found)
                 yield return finding with { Text = $"seed {seed}, step {number} ({step.Description}): {finding.Fault}: {finding.Text}" };
@@ -79,15 +76,13 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
         }
     }
 
-    private static Fault? FaultOf(Call call, Way way, List<Place?> plain, Promises promises)
+    private static Fault? FaultAt(Place arrival, Expectation expected)
     {
-        if (way.Arrival is not { } place)
-            return null;
-        if (plain.TrueForAll(static each => each is null))
+        if (expected.Places.Count == 0)
             return Fault.FromNowhere;
-        if (!plain.Contains(place))
-            return plain.Exists(each => each?.Pod == place.Pod) ? Fault.WrongPort : Fault.WrongPod;
-        return promises.Of(call, place) switch
+        if (!expected.Places.TryGetValue(arrival, out Promise promise))
+            return expected.Places.Keys.Any(place => place.Pod == arrival.Pod) ? Fault.WrongPort : Fault.WrongPod;
+        return promise switch
         {
             Promise.Denied => Fault.DeniedPasses,
             Promise.Closed => Fault.LoopbackOpen,
@@ -99,34 +94,28 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
     private static bool IsOnlyOne(Pod pod, PlainCluster cluster)
     {
         List<Pod> others = [.. cluster.Application.Running.Where(other => other.Key != pod.Key && other.Sidecar != Sidecar.None)];
-        bool Has(Slice slice, Pod each) => Array.Exists(slice.Endpoints, endpoint => endpoint.Address == each.Address);
-        bool IsAloneIn(Slice[] slices) => slices.Any(slice => Has(slice, pod)) && !others.Any(other => slices.Any(slice => Has(slice, other)));
+        static bool Has(Slice[] slices, Pod one) => slices.Any(slice => slice.Endpoints.Any(each => each.Address == one.Address));
+        bool IsAloneIn(Slice[] slices) => Has(slices, pod) && !others.Exists(other => Has(slices, other));
         return (pod.Sidecar != Sidecar.None && others.TrueForAll(other => other.Identity != pod.Identity))
             || cluster.Application.Fronts.Select(cluster.SlicesOf).Any(IsAloneIn);
     }
 
-    private List<Finding> Compare(Call call, PlainCluster cluster, List<Way> ways, Promises promises)
+    private List<Finding> Compare(Call call, Expectation expected, List<Way> ways)
     {
-        List<Place?> plain = cluster.Reach(call.Caller, call.Dial);
-        List<Fault> faults = [.. ways.Select(way => FaultOf(call, way, plain, promises)).OfType<Fault>()];
+        foreach (Promise promise in expected.Places.Values)
+            counts[promise] = counts.GetValueOrDefault(promise) + 1;
+        List<Place> arrivals = [.. ways.Select(static way => way.Arrival).OfType<Place>()];
+        HashSet<Fault> faults = [.. arrivals.Select(place => FaultAt(place, expected)).OfType<Fault>()];
         if (ways.Exists(way => way is { Hop.Tls: null, Landing: { } landing } && Promises.NeedsTls(call, landing)))
             faults.Add(Fault.PlainText);
-        bool hasAffinity = cluster.FrontAt(call.Dial)?.HasAffinity == true;
-        if (hasAffinity && ways.DistinctBy(static way => way.Hop?.Dial).Count() > 1)
+        if (expected.HasAffinity && ways.Exists(way => way.Hop?.Dial != ways[0].Hop?.Dial))
             faults.Add(Fault.NoAffinity);
-
-        List<Promise> promised = plain.ConvertAll(place => place is { } at ? promises.Of(call, at) : Promise.Closed);
-        promised.ForEach(promise => counts[promise] = counts.GetValueOrDefault(promise) + 1);
-        List<Place?> due = [.. plain.Where((_, at) => promised[at] == Promise.Arrives)];
-        bool canFail = ways.Exists(static way => way.Arrival is null);
-        bool missesOne = !hasAffinity && due.Except(ways.Select(static way => way.Arrival)).Any();
-        if (missesOne || (canFail && due.Count == plain.Count))
-            faults.Add(IsWithinAccount(call, plain) ? Fault.LostWithinAccount : Fault.Lost);
+        if (!expected.Due.All(arrivals.Contains) || (arrivals.Count < ways.Count && !expected.MayFail))
+            faults.Add(expected.IsWithinAccount ? Fault.LostWithinAccount : Fault.Lost);
 
         static string Shown(Way way) => $"{way.Hop?.Dial}{(way.Hop?.Tls is null ? "" : " TLS")} > {way.Arrival?.ToString() ?? "fails"}";
-        string Text() => $"{call}: Kubernetes has [{string.Join(", ", plain.Zip(promised, static (at, promise) => $"{at} {promise}"))}], "
-            + $"the mesh [{string.Join(", ", ways.Select(Shown))}]";
-        return [.. faults.Distinct().Select(fault => new Finding(fault, Text()))];
+        string Text() => $"{call} should find {string.Join(", ", expected.Places)}, and takes {string.Join(", ", ways.Select(Shown))}";
+        return [.. faults.Select(fault => new Finding(fault, Text()))];
     }
 
     private IEnumerable<Finding> Costs(Step step, PlainCluster before, PlainCluster now, IReadOnlyDictionary<string, PlannedProxy> oldPlans)

@@ -34,6 +34,7 @@ internal static class Manifests
             {
                 @namespace = pod.Namespace,
                 name = pod.Name,
+                uid = pod.Uid,
                 labels = isInjected ? pod.Labels.Add(Prefix + "connect-inject-status", "injected") : pod.Labels,
                 annotations = AnnotationsOf(pod),
                 deletionTimestamp = pod.IsTerminating ? "2027-01-01T00:00:00Z" : null,
@@ -79,6 +80,7 @@ internal static class Manifests
             sessionAffinity = front.HasAffinity ? "ClientIP" : "None",
             internalTrafficPolicy = Policy(front.IsInternallyLocal),
             externalTrafficPolicy = front.Type == "ClusterIP" ? null : Policy(front.IsExternallyLocal),
+            trafficDistribution = front.PrefersSameNode ? "PreferSameNode" : null,
             publishNotReadyAddresses = front.PublishesUnready,
         },
         status = new
@@ -99,12 +101,13 @@ internal static class Manifests
         },
         addressType = "IPv4",
         ports = slice.Ports.Select(static port => new { name = port.Name, port = port.Number, protocol = Protocol(port.IsUdp) }),
-        endpoints = slice.Endpoints.Select(static each => new
+        endpoints = slice.Endpoints.Select(each => new
         {
             addresses = new[] { each.Address },
             conditions = new { ready = each.IsReady, serving = each.IsServing, terminating = each.IsTerminating },
             nodeName = Optional(each.Node),
-            targetRef = each.Pod is { } pod ? new { kind = "Pod", @namespace = pod.Namespace, name = pod.Name } : null,
+            hints = front.PrefersSameNode && each.IsReady ? new { forNodes = new[] { new { name = each.Node } } } : null,
+            targetRef = each.Pod is { } pod ? new { kind = "Pod", @namespace = pod.Namespace, name = pod.Name, uid = pod.Uid } : null,
         }),
     };
 

@@ -16,7 +16,7 @@ internal sealed class PlainCluster
     {
         Application = application;
         _pods = application.Running.ToDictionary(static pod => pod.Address);
-        _slices = application.Fronts.ToDictionary(static front => front.Key, front => front.OwnSlice is { } own ? [own] : Controlled(front));
+        _slices = application.Fronts.ToDictionary(static front => front.Key, each => each.OwnSlice is { } own ? [own] : Controlled(each));
         foreach (Front front in application.Fronts.Where(static front => front.ClusterIp.Length > 0))
         {
             foreach (FrontPort port in front.Ports.Where(static port => !port.IsUdp))
@@ -55,7 +55,7 @@ internal sealed class PlainCluster
     }
 
     /// <summary>Returns where a connection of a pod can end. Null stands for nowhere. Nothing need listen at a place.</summary>
-    public List<Place?> Reach(Pod caller, Dial dial)
+    public List<Place?> Reach(Pod caller, Dial dial, bool ignoresHints = false)
     {
         if (!_rules.TryGetValue(dial, out Rule? rule))
             return [PlaceOf(dial) ?? BehindHostPort(dial)];
@@ -68,6 +68,8 @@ internal sealed class PlainCluster
         // Terminating pods that still pass their probe are the last resort.
         bool hasReady = endpoints.Exists(static each => each.State.IsReady);
         endpoints.RemoveAll(each => hasReady ? !each.State.IsReady : each.State is not { IsServing: true, IsTerminating: true });
+        if (rule.Front.PrefersSameNode && !ignoresHints && hasReady && endpoints.Exists(each => each.State.Node == caller.Node))
+            endpoints.RemoveAll(each => each.State.Node != caller.Node);
         return endpoints.Count == 0 ? [null] : endpoints.ConvertAll(static each => each.Place);
     }
 

@@ -1,6 +1,9 @@
+using System.Globalization;
+using System.Net;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Pods;
 
 namespace Praetor.Tests.Integrations.Kubernetes.Applications;
 
@@ -18,17 +21,23 @@ internal sealed class Sidecars(PlainCluster cluster, SyncedMesh mesh)
 {
     private const int ProxyPort = 20000;
 
+    /// <summary>So many draws in a row choose each endpoint of a Service.</summary>
+    private const int Draws = 9;
+
     /// <summary>Returns all ways that a call can take.</summary>
     public List<Way> WaysOf(Call call)
     {
         List<Hop> hops = call.Caller.Redirects(call.Dial.Port) ? Outbound(call) : [new(call.Dial, null)];
-        return hops.Count == 0 ? [new(null, null, null)] : [.. from hop in hops
-                                                               from landing in cluster.Reach(call.Caller, hop.Dial)
-                                                               select new Way(hop, landing, landing is { } at ? Arrival(call, hop, at) : null)];
+        if (hops.Count == 0)
+            return [new(null, null, null)];
+        return [.. from hop in hops
+                   from landing in cluster.Reach(call.Caller, hop.Dial)
+                   select new Way(hop, landing, landing is { } at ? Arrival(call, hop, at) : null)];
     }
 
     private static PlanEntrance? EntranceOf(PlanListener listener, Dial destination, string? serverName) =>
-        listener.Entrances.FirstOrDefault(each => (each.DestinationPort == 0 || each.DestinationPort == destination.Port)
+        listener.Entrances.FirstOrDefault(each => each is { Pod: null, ServicePort: "" }
+            && (each.DestinationPort == 0 || each.DestinationPort == destination.Port)
             && (each.Addresses.Count == 0 || each.Addresses.Contains(destination.Address))
             && (each.ServerNames.Count == 0 || each.ServerNames.Any(pattern => HostRoutes.Fits(serverName, pattern))));
 
@@ -42,6 +51,25 @@ internal sealed class Sidecars(PlainCluster cluster, SyncedMesh mesh)
     private static List<Hop> HopsOf(PlanCluster to, Dial original) => to.IsOriginalDestination
         ? [new(original, to.Tls)]
         : [.. to.Endpoints.Where(static each => each.IsHealthy).Select(each => new Hop(new(each.Address, each.Port), to.Tls))];
+
+    /// <summary>Returns null if routes say nothing of what was dialled.</summary>
+    private static List<Hop>? ByRoutes(ProxyPlan plan, PlanListener listener, Dial dial)
+    {
+        if (listener.Entrances.FirstOrDefault(static each => each.Pod is not null) is not { } byRoutes)
+            return null;
+        var routes = new PodRoutes(plan.Clusters.Single(static each => each.Name == RouteTexts.Service).Endpoints, byRoutes.Pod!);
+        var destination = new IPEndPoint(IPAddress.Parse(dial.Address), dial.Port);
+        if (routes.Find(destination) is not { } place)
+            return null;
+        PlanEntrance? ofService = listener.Entrances.LastOrDefault(each => each.ServicePort == place.ServicePort);
+        if (ofService is { ServicePort.Length: > 0 } && !(place.HasPolicy && ofService.YieldsToPolicy))
+            return HopsOf(ClusterOf(plan, ofService), dial);
+        PlanClientTls model = ClusterOf(plan, byRoutes).Tls!;
+        PlanClientTls? TlsOf(PodHop hop) => hop.Accounts.Count > 0 ? hop.TlsFrom(model, plan) : null;
+        return [.. Enumerable.Range(0, Draws).Select(draw => routes.Choose(destination, draw)).OfType<PodHop>()
+            .DistinctBy(static hop => (hop.Target, hop.NamedPort))
+            .Select(hop => new Hop(new($"{hop.Target.Address}", hop.Target.Port), TlsOf(hop)))];
+    }
 
     private static bool Allows(PlanEntrance entrance, Call call)
     {
@@ -66,7 +94,8 @@ internal sealed class Sidecars(PlainCluster cluster, SyncedMesh mesh)
     {
         ProxyPlan plan = mesh.Plans[call.Caller.Key].Plan!;
         PlanListener listener = plan.Listeners.Single(static each => each is { IsInbound: false, IsTransparent: true });
-        return EntranceOf(listener, call.Dial, null) is { } entrance ? HopsOf(ClusterOf(plan, entrance), call.Dial) : [];
+        return ByRoutes(plan, listener, call.Dial)
+            ?? (EntranceOf(listener, call.Dial, null) is { } entrance ? HopsOf(ClusterOf(plan, entrance), call.Dial) : []);
     }
 
     private Place? Arrival(Call call, Hop hop, Place landing)
@@ -89,6 +118,8 @@ internal sealed class Sidecars(PlainCluster cluster, SyncedMesh mesh)
             return null;
         if (tls?.Identities.Contains(plan.Identity, StringComparer.OrdinalIgnoreCase) == false || !Allows(entrance, call))
             return null;
+        if (entrance.TakesPortFromServerName)
+            destination = destination with { Port = int.Parse(tls!.ServerName.Split('.')[0], CultureInfo.InvariantCulture) };
         PlanCluster local = ClusterOf(plan, entrance);
         return HopsOf(local, destination) is [var hop]
             ? ProgramAt(pod, hop.Dial) ?? ProgramAt(pod, hop.Dial with { Address = local.SecondAddress })

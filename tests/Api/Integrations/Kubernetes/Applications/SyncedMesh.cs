@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Praetor.Api.Client;
 using Praetor.Api.Http.Txn;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Core.Acl;
@@ -42,8 +43,6 @@ internal sealed class SyncedMesh
     /// <summary>The plan of each running pod with a sidecar, by its key. Each is made from the last, as the servers do it.</summary>
     public IReadOnlyDictionary<string, PlannedProxy> Plans => _plans;
 
-    public IEnumerable<string> Problems => _sync!.Problems();
-
     public void Follow(PlainCluster cluster, bool hasNewWriter)
     {
         Written.Clear();
@@ -62,12 +61,14 @@ internal sealed class SyncedMesh
 
     /// <summary>Returns the plan that a sidecar would get if it started now.</summary>
     public PlannedProxy FreshPlan(Pod pod) =>
-        ProxyPlanner.Make(RootFor(pod), new(_rules.NodeName, IdOf(pod), "dc1", AllowsByDefault: false));
+        ProxyPlanner.Make(RootFor(pod), new(_rules.NodeName, IdOf(pod), "dc1", AllowsByDefault: false) { IsForPod = true });
 
     /// <summary>Returns the port that the pod's entry names as its main one; 0 for none.</summary>
     public int MainPortOf(Pod pod) => _state.Catalog.FindService(_rules.NodeName, IdOf(pod))?.Proxy?.LocalServicePort ?? 0;
 
     private static string IdOf(Pod pod) => PodIdentity.IdOf(pod.Identity + PodIdentity.ProxySuffix, pod.Name);
+
+    private static string UidOf(string json) => JsonElement.Parse(json).Field("metadata").Text("uid");
 
     /// <summary>The sync watches only pods with a sidecar.</summary>
     private static Dictionary<string, string> ObjectsOf(PlainCluster cluster)
@@ -120,7 +121,11 @@ internal sealed class SyncedMesh
             .Where(key => _objects.GetValueOrDefault(key) != objects.GetValueOrDefault(key));
         foreach (string key in Shuffled(changed))
         {
-            Take(objects.GetValueOrDefault(key) ?? _objects[key], isGone: !objects.ContainsKey(key));
+            string? now = objects.GetValueOrDefault(key);
+            if (_objects.TryGetValue(key, out string? old) && (now is null || UidOf(old) != UidOf(now)))
+                Take(old, isGone: true);
+            if (now is not null)
+                Take(now, isGone: false);
             if (_random.Next(2) == 0)
                 Write();
         }
