@@ -27,6 +27,13 @@ public sealed class ApplicationTests
         Assert.True(findings.Count == 0, string.Join('\n', report));
     }
 
+    [Fact]
+    public void Tmp()
+    {
+        foreach (int seed in Enumerable.Range(1, 60))
+            TestContext.Current.TestOutputHelper!.WriteLine($"{seed} " + string.Join(' ', new Judge(seed, s_byAccounts, []).Findings().TakeWhile(f => f.Step == 0).GroupBy(f => f.Fault).Select(g => $"{g.Key}={g.Count()}")));
+    }
+
     /// <summary>That routing ignores selectors, leads every port to the first, and has no way between the pods of one account.</summary>
     [Theory]
     [InlineData(Fault.WrongPod)]

@@ -37,7 +37,10 @@ public enum Fault
     Rewritten,
 }
 
-internal sealed record Finding(Fault Fault, string Text);
+internal sealed record Finding(Fault Fault, string Text)
+{
+    public int Step { get; init; }
+}
 
 /// <summary>Runs the steps of a seed, and compares each call through the mesh with the same call without it.</summary>
 /// <param name="seed">The seed.</param>
@@ -58,7 +61,8 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
 
     public IEnumerable<Finding> Findings()
     {
-        PlainCluster? before = null;
+        Application? before = null;
+        HashSet<string> oldKinds = [];
         int number = 0;
         foreach (Step step in new History(seed).Steps())
         {
@@ -67,11 +71,15 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
             _mesh.Follow(cluster, step.HasNewWriter);
             var sidecars = new Sidecars(cluster, _mesh);
             var promises = new Promises(cluster, _mesh.MainPortOf);
+            HashSet<string> kinds = KindsIn(cluster);
             IEnumerable<Finding> found = CallsIn(cluster).SelectMany(call => Compare(call, promises.Of(call), sidecars.WaysOf(call)))
-                .Concat(before is null ? [] : Costs(step, before, cluster, oldPlans));
+                .Concat(OfPlans(step, step.Moved is not null && kinds.SetEquals(oldKinds) ? oldPlans : null));
+            if (ReferenceEquals(before, step.Application) && _mesh.Written is [var change, ..])
+                found = found.Append(new(Fault.Rewritten, $"{change.Step} {change.Instance.Service.Id}"));
             foreach (Finding finding in found)
-                yield return finding with { Text = $"seed {seed}, step {number} ({step.Description}): {finding.Fault}: {finding.Text}" };
-            before = cluster;
+                yield return finding with { Step = number, Text = $"seed {seed}, step {number} ({step.Description}): {finding.Text}" };
+            before = step.Application;
+            oldKinds = kinds;
             number++;
         }
     }
@@ -90,14 +98,18 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
         };
     }
 
-    /// <summary>True if no other pod with a sidecar has its account, or stands for it in one of its Services.</summary>
-    private static bool IsOnlyOne(Pod pod, PlainCluster cluster)
+    /// <summary>Returns the kinds of pods that each account and each port of a Service has.</summary>
+    private HashSet<string> KindsIn(PlainCluster cluster)
     {
-        List<Pod> others = [.. cluster.Application.Running.Where(other => other.Key != pod.Key && other.Sidecar != Sidecar.None)];
-        static bool Has(Slice[] slices, Pod one) => slices.Any(slice => slice.Endpoints.Any(each => each.Address == one.Address));
-        bool IsAloneIn(Slice[] slices) => Has(slices, pod) && !others.Exists(other => Has(slices, other));
-        return (pod.Sidecar != Sidecar.None && others.TrueForAll(other => other.Identity != pod.Identity))
-            || cluster.Application.Fronts.Select(cluster.SlicesOf).Any(IsAloneIn);
+        string KindOf(Pod? pod, int port) => pod is null or { Sidecar: Sidecar.None }
+            ? $"no sidecar, has ended: {pod is { IsTerminating: true, IsReady: false }}"
+            : $"{pod.Identity}, at the main port: {port == _mesh.MainPortOf(pod)}";
+        IEnumerable<string> ofServices = from front in cluster.Application.Fronts
+                                         from member in cluster.MembersOf(front)
+                                         from port in member.Ports
+                                         select $"{front.Key} {port.Name} {KindOf(member.Pod, port.Number)}";
+        IEnumerable<Pod> inMesh = cluster.Application.Pods.Where(static pod => pod.Sidecar != Sidecar.None);
+        return [.. ofServices, .. inMesh.Select(static pod => pod.Identity)];
     }
 
     private List<Finding> Compare(Call call, Expectation expected, List<Way> ways)
@@ -118,17 +130,16 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
         return [.. faults.Select(fault => new Finding(fault, Text()))];
     }
 
-    private IEnumerable<Finding> Costs(Step step, PlainCluster before, PlainCluster now, IReadOnlyDictionary<string, PlannedProxy> oldPlans)
+    /// <param name="step">The step.</param>
+    /// <param name="toKeep">The plans whose layouts must stay. Optional.</param>
+    private IEnumerable<Finding> OfPlans(Step step, IReadOnlyDictionary<string, PlannedProxy>? toKeep)
     {
-        if (ReferenceEquals(before.Application, now.Application) && _mesh.Written is [var change, ..])
-            yield return new(Fault.Rewritten, $"{change.Step} {change.Instance.Service.Id}");
-        bool isOrdinary = step.Moved is { } moved && !IsOnlyOne(moved, before) && !IsOnlyOne(moved, now);
-        foreach (Pod pod in now.Application.Running.Where(static pod => pod.Sidecar != Sidecar.None))
+        foreach (Pod pod in step.Application.Running.Where(static pod => pod.Sidecar != Sidecar.None))
         {
             PlannedProxy plan = _mesh.Plans[pod.Key];
             if (plan.ContentHash != _mesh.FreshPlan(pod).ContentHash)
                 yield return new(Fault.StalePlan, pod.Name);
-            if (isOrdinary && pod.Key != step.Moved!.Key && !plan.HasLayoutOf(oldPlans[pod.Key].ContentHash!))
+            if (toKeep is not null && pod.Key != step.Moved!.Key && !plan.HasLayoutOf(toKeep[pod.Key].ContentHash!))
                 yield return new(Fault.LayoutChanges, pod.Name);
         }
     }

@@ -33,6 +33,11 @@ internal sealed class PlainCluster
 
     public Slice[] SlicesOf(Front front) => _slices[front.Key];
 
+    /// <summary>Returns the pods of a Service, also pending ones, with their ports. The pod is null for an address that none has.</summary>
+    public IEnumerable<(Pod? Pod, FrontPort[] Ports)> MembersOf(Front front) => front.OwnSlice is { } own
+        ? own.Endpoints.Select(endpoint => (_pods.GetValueOrDefault(endpoint.Address), own.Ports))
+        : Application.Pods.Where(front.Selects).Select(pod => ((Pod?)pod, PortsOf(front, pod)));
+
     /// <summary>Returns the Service that has this address and port, or null.</summary>
     public Front? FrontAt(Dial dial) => _rules.GetValueOrDefault(dial)?.Front;
 
