@@ -92,7 +92,8 @@ def check_step(run: Deployment, step: Json, judge: Judge) -> list[tuple[str, str
         time.sleep(2 if calls else 0)
         for number, answers in make_calls(run, calls).items():
             call = calls[number]
-            text = f"{call['caller']} -> {call['address']}:{call['port']}{call['path']} has {sorted(answers)}, for {call['promises']}"
+            wanted = call["promises" if run.has_mesh else "plain"]
+            text = f"{call['caller']} -> {call['address']}:{call['port']}{call['path']} has {sorted(answers)}, for {wanted}"
             faults = judge(call, answers)
             found[number] = [(fault, text) for fault in faults]
             if not faults or "DeniedPasses" in faults:

@@ -1,18 +1,18 @@
 # shellcheck shell=bash
 # The stories of drawn applications, for stories.sh. The folder $PRAETOR_SIM_EXPORT has a file for each seed.
-: "${here:?}" "${image:?}"
+: "${here:?}"
 
 permissive='[{"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": true}]'
 
-# run_seed FILE STEPS [FAULT...]
-run_seed() { python3 "$here/generated.py" "$@"; }
+# run_seed SEED STEPS [FAULT...]
+run_seed() { python3 "$here/generated.py" "${PRAETOR_SIM_EXPORT:?}/$1.json" "${@:2}"; }
 
 generated() {
-  local file
+  local seed
   install --set mesh.enabled=true --set server.replicas=1 --set-json "mesh.configEntries=$permissive"
   check "permissive mode may be used" eventually inside praetor config read -kind=mesh -name=mesh
-  for file in "${PRAETOR_SIM_EXPORT:?}"/*.json; do
-    check "the mesh changes no allowed call of the seed $(basename "$file" .json)" run_seed "$file" "${PRAETOR_STEPS:-4}"
+  for seed in ${PRAETOR_REAL_SEEDS:-7 11 14}; do
+    check "the mesh changes no allowed call of the seed $seed" run_seed "$seed" "${PRAETOR_STEPS:-4}"
     sed 's/^/        /' check.out
   done
 }
@@ -23,6 +23,6 @@ generated_previous() {
     --set-json "mesh.configEntries=$permissive"
   check "permissive mode may be used" eventually inside praetor config read -kind=mesh -name=mesh
   check "calls reach the wrong pod, the wrong port, and no pod of their own account" \
-    run_seed "${PRAETOR_SIM_EXPORT:?}/2.json" 1 WrongPod WrongPort LostWithinAccount
+    run_seed 14 1 WrongPod WrongPort LostWithinAccount
   sed 's/^/        /' check.out
 }

@@ -27,22 +27,15 @@ public sealed class ApplicationTests
         Assert.True(findings.Count == 0, string.Join('\n', report));
     }
 
-    [Fact]
-    public void Tmp()
-    {
-        foreach (int seed in Enumerable.Range(1, 60))
-            TestContext.Current.TestOutputHelper!.WriteLine($"{seed} " + string.Join(' ', new Judge(seed, s_byAccounts, []).Findings().TakeWhile(f => f.Step == 0).GroupBy(f => f.Fault).Select(g => $"{g.Key}={g.Count()}")));
-    }
-
-    /// <summary>That routing ignores selectors, leads every port to the first, and has no way between the pods of one account.</summary>
+    /// <summary>The story generated_previous looks for the first three at the start of the same seed.</summary>
     [Theory]
-    [InlineData(Fault.WrongPod)]
-    [InlineData(Fault.WrongPort)]
-    [InlineData(Fault.LostWithinAccount)]
-    [InlineData(Fault.PlainText)]
-    [InlineData(Fault.DeniedPasses)]
-    [InlineData(Fault.NoAffinity)]
-    public void The_judge_finds_the_faults_of_routing_by_accounts(Fault fault) => Assert.Contains(
-        Enumerable.Range(1, 50).SelectMany(static seed => new Judge(seed, s_byAccounts, []).Findings()),
-        finding => finding.Fault == fault);
+    [InlineData(Fault.WrongPod, 14)]
+    [InlineData(Fault.WrongPort, 14)]
+    [InlineData(Fault.LostWithinAccount, 14)]
+    [InlineData(Fault.PlainText, 14)]
+    [InlineData(Fault.FromNowhere, 14)]
+    [InlineData(Fault.DeniedPasses, 12)]
+    [InlineData(Fault.NoAffinity, 32)]
+    public void The_judge_finds_the_faults_of_routing_by_accounts(Fault fault, int seed) =>
+        Assert.Contains(new Judge(seed, s_byAccounts, []).Findings(), finding => finding.Fault == fault && finding.Step == 0);
 }

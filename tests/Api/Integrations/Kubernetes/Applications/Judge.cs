@@ -55,6 +55,7 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
         bool hasPaths = cluster.Application.Running.Any(pod => cluster.Application.AccountOf(pod).Sources.ContainsValue(Grant.ByPath));
         return from dial in cluster.Dials()
                from caller in cluster.Application.Running
+               where !cluster.IsUndefined(caller, dial)
                from path in hasPaths ? new[] { "/", Call.GuardedPath } : ["/"]
                select new Call(caller, dial, path);
     }

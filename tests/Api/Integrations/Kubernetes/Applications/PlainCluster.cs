@@ -59,6 +59,10 @@ internal sealed class PlainCluster
         return ofPods.Concat(ofHosts).Concat(inner).Concat(outer).Distinct();
     }
 
+    /// <summary>True for another node's port of a Service with the external policy Local: the network plugin decides that call.</summary>
+    public bool IsUndefined(Pod caller, Dial dial) => FrontAt(dial) is { IsExternallyLocal: true }
+        && Application.Nodes.ContainsValue(dial.Address) && dial.Address != Application.Nodes[caller.Node];
+
     /// <summary>Returns where a connection of a pod can end. Null stands for nowhere. Nothing need listen at a place.</summary>
     public List<Place?> Reach(Pod caller, Dial dial, bool ignoresHints = false)
     {
