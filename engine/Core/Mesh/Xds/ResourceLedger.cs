@@ -54,6 +54,9 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
 
     public bool Covers(TrackedResource entry) => IsWildcard || entry.IsNamed;
 
+    /// <summary>Makes room for so many entries at once. A table that grows by itself doubles, and each stream has five.</summary>
+    public void Reserve(int count) => _entries.EnsureCapacity(count);
+
     /// <summary>Returns whether the configuration has changed by this.</summary>
     public bool Put(XdsResource resource, bool isRetired = false)
     {
@@ -277,7 +280,8 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         _unknownBytes += BytesOf(entry.Name) * ((resource is null ? 1 : 0) - (entry.Wanted is null ? 1 : 0));
         Fingerprint ^= (entry.Wanted?.Fingerprint ?? 0) ^ (resource?.Fingerprint ?? 0);
         entry.Wanted = resource;
-        if (resource is null)
+        // A version without rules must not leave early in the place of one with rules: a listener would overtake its routes.
+        if (resource is null or { Rules: 0 })
             Urgent.Remove(entry);
     }
 
