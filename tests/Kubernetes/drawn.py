@@ -105,18 +105,25 @@ class Deployment:
         live = live_pods()
         return [name for name, pod in self.pods.items() if is_ready(pod) != is_ready(live[name])]
 
+    def mark(self, pod: str, word: str, is_set: bool) -> None:
+        """Tells the program of a pod what to do."""
+        path = self.shared / f"{pod}.{word}"
+        if is_set:
+            path.touch()
+        else:
+            path.unlink(missing_ok=True)
+
     def apply_pods(self, wanted: dict[str, Json]) -> None:
         staying = {pod["metadata"]["uid"] for pod in wanted.values()}
         gone = [name for name, old in self.pods.items() if old["metadata"]["uid"] not in staying]
         for name in gone:
+            self.mark(name, "stays", False)
             kubernetes("DELETE", path_of(self.pods.pop(name)) + "?gracePeriodSeconds=1")
         if not wait_for(lambda: live_pods().keys().isdisjoint(gone), 90):
             raise TimeoutError(f"the pods {gone} do not end")
         for name, pod in wanted.items():
-            mark = self.shared / f"{name}.unready"
-            mark.unlink(missing_ok=True)
-            if not is_ready(pod):
-                mark.touch()
+            self.mark(name, "unready", not is_ready(pod))
+            self.mark(name, "stays", is_terminating(pod))
             if name not in self.pods:
                 kubernetes("POST", folder_of(pod), self.manifest_of(pod))
             elif is_terminating(pod) and not is_terminating(self.pods[name]):
@@ -126,7 +133,8 @@ class Deployment:
             self.pods[name] = pod
         if not wait_for(lambda: all(map(is_running, live_pods().values())), 150):
             raise TimeoutError(f"the pods {[name for name, pod in live_pods().items() if not is_running(pod)]} do not start")
-        self.addresses |= {wanted[name]["status"]["podIP"]: pod["status"]["podIP"] for name, pod in live_pods().items()}
+        live = live_pods()
+        self.addresses |= {pod["status"]["podIP"]: live[name]["status"]["podIP"] for name, pod in wanted.items()}
 
     def manifest_of(self, pod: Json) -> Json:
         made = copy.deepcopy({key: value for key, value in pod.items() if key != "status"})

@@ -94,7 +94,7 @@ def check_step(run: Deployment, step: Json, judge: Judge) -> list[tuple[str, str
             call = calls[number]
             wanted = call["promises" if run.has_mesh else "plain"]
             text = f"{call['caller']} -> {call['address']}:{call['port']}{call['path']} has {sorted(answers)}, for {wanted}"
-            faults = judge(call, answers)
+            faults = judge(call, answers) if answers else {"NotCalled"}
             found[number] = [(fault, text) for fault in faults]
             if not faults or "DeniedPasses" in faults:
                 del calls[number]

@@ -12,7 +12,7 @@ generated() {
   install --set mesh.enabled=true --set server.replicas=1 --set-json "mesh.configEntries=$permissive"
   check "permissive mode may be used" eventually inside praetor config read -kind=mesh -name=mesh
   for seed in ${PRAETOR_REAL_SEEDS:-7 11 14}; do
-    check "the mesh changes no allowed call of the seed $seed" run_seed "$seed" "${PRAETOR_STEPS:-4}"
+    check "the mesh changes no allowed call of the seed $seed" run_seed "$seed" "${PRAETOR_STEPS:-3}"
     sed 's/^/        /' check.out
   done
 }

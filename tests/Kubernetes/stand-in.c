@@ -5,7 +5,7 @@
  *   stand-in ready POD                is the exec probe
  *   stand-in call                     reads lines "ID ADDRESS PORT PATH TIMES", and prints "ID ANSWER" or "ID fails" for each time
  *
- * As the first process of its container it ignores SIGTERM, so a terminating pod goes on serving. */
+ * After SIGTERM it goes on serving while /drawn/POD.stays exists. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
@@ -19,12 +19,17 @@
 enum { HEALTH_PORT = 7000, OPEN_WHILE_READY = 7001, MOST_LISTENERS = 8, CALLS_AT_ONCE = 12, CALL_SECONDS = 3 };
 
 static const char *pod;
+static volatile sig_atomic_t is_terminating;
 
-static int is_ready(void) {
+static int has_mark(const char *mark) {
   char path[128];
-  snprintf(path, sizeof path, "/drawn/%s.unready", pod);
-  return access(path, F_OK) != 0;
+  snprintf(path, sizeof path, "/drawn/%s.%s", pod, mark);
+  return access(path, F_OK) == 0;
 }
+
+static int is_ready(void) { return !has_mark("unready"); }
+
+static void terminate(int number) { is_terminating = 1; }
 
 static struct sockaddr_in address_of(const char *host, int port) {
   return (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = inet_addr(host)};
@@ -92,13 +97,14 @@ static void serve(int has_probes, char **places) {
   struct pollfd listeners[MOST_LISTENERS] = {{.fd = -1}};
   int count = 1;
   signal(SIGCHLD, SIG_IGN);
+  signal(SIGTERM, terminate);
   if (has_probes)
     listeners[count++] = listen_at("0.0.0.0", HEALTH_PORT);
   for (; *places && count < MOST_LISTENERS; places++) {
     const char *host = strtok(*places, ":");
     listeners[count++] = listen_at(host, atoi(strtok(NULL, ":")));
   }
-  for (;;) {
+  while (!is_terminating || has_mark("stays")) {
     int should_listen = has_probes && is_ready();
     if (should_listen && listeners[0].fd < 0)
       listeners[0] = listen_at("0.0.0.0", OPEN_WHILE_READY);

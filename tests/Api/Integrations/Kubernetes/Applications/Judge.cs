@@ -52,9 +52,11 @@ internal sealed class Judge(int seed, SyncRules rules, Dictionary<Promise, int> 
 
     public static IEnumerable<Call> CallsIn(PlainCluster cluster)
     {
-        bool hasPaths = cluster.Application.Running.Any(pod => cluster.Application.AccountOf(pod).Sources.ContainsValue(Grant.ByPath));
-        return from dial in cluster.Dials()
-               from caller in cluster.Application.Running
+        Application application = cluster.Application;
+        List<Dial> dials = [.. cluster.Dials()];
+        return from caller in application.Running
+               let hasPaths = application.Running.Any(pod => application.AccountOf(pod).GrantOf(caller) == Grant.ByPath)
+               from dial in dials
                where !cluster.IsUndefined(caller, dial)
                from path in hasPaths ? new[] { "/", Call.GuardedPath } : ["/"]
                select new Call(caller, dial, path);
