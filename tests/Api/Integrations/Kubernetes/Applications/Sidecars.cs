@@ -50,7 +50,8 @@ internal sealed class Sidecars(PlainCluster cluster, SyncedMesh mesh)
 
     private static List<Hop> HopsOf(PlanCluster to, Dial original) => to.IsOriginalDestination
         ? [new(original, to.Tls)]
-        : [.. to.Endpoints.Where(static each => each.IsHealthy).Select(each => new Hop(new(each.Address, each.Port), to.Tls))];
+        : [.. to.Endpoints.Where(static each => each.IsHealthy)
+            .Select(each => new Hop(new(each.Address, each.Address == to.OwnAddress ? ProxyPort : each.Port), to.Tls))];
 
     /// <summary>Returns null if routes say nothing of what was dialled.</summary>
     private static List<Hop>? ByRoutes(ProxyPlan plan, PlanListener listener, Dial dial)
