@@ -1,0 +1,3 @@
+sidecars: true
+workloads: {}
+services: {}
