@@ -11,6 +11,13 @@ started() { kubectl -n "${space:-shop}" wait --for=condition=Ready pod "$1" --ti
 remove_pods() { kubectl -n "${space:-shop}" delete pod "$@" --grace-period=1; }
 address_of() { kubectl -n shop get pods -l "app=$1" -o 'jsonpath={.items[0].status.podIP}'; }
 
+# A namespace for pods with sidecars. By its label, the next story removes it.
+add_namespace() {
+  kubectl create namespace "$1"
+  kubectl label namespace "$1" story=mesh
+  kubectl -n "$1" create configmap praetor-ca --from-file=ca.pem=cluster/consul-agent-ca.pem
+}
+
 # add_pod NAME ACCOUNT [ANNOTATION=VALUE...]: `spec` has more of its spec, and `app` of its container.
 add_pod() {
   local annotations=consul.hashicorp.com/connect-inject:\ \"true\" each
@@ -66,6 +73,9 @@ add_probed() {
   started probed
 }
 
+# answers_of POD URL: the distinct answers to 20 calls, each with a new connection.
+answers_of() { call_from "$1" -H 'Connection: close' "$2?[1-20]" | sort -u; }
+
 is_critical() { says other--shop-sidecar-proxy.probed at_server health/state/critical; }
 
 run_job() {
@@ -109,20 +119,26 @@ mesh() {
   check "the doctor finds nothing" eventually inside praetor doctor
   check "nothing passes the sidecar to the pod's port" fails curl -sSf -m 5 "http://$(address_of api):8080/"
   check "nor to its Service" fails curl -sSf -m 5 "http://$(cluster_ip -n shop api)/"
-  check "a probe shows no body" is '' curl -sSf "http://$(address_of api):20100/probe/http/8080/"
+  check "a probe shows no body" is '' curl -sSf "http://$(address_of api):20100/probe/app.readiness"
   check "and asks no other path" fails curl -sSf "http://$(address_of api):20100/probe/http/8080/index.html"
   check "a pod reaches what is outside the mesh" call_from deploy/web -k https://praetor.praetor.svc:8501/v1/agent/live
   check "a Job completes" run_job
+  check "an intention with paths opens no other port" fails call_from deploy/web "http://$(address_of api):9102/"
+  check "a second pod of api's account has two Services of its own" add_second_service
+  check "the first leads to it" eventually is twins answers_of deploy/web http://twin-a/hostname
+  check "the second, too" eventually is twins answers_of deploy/web http://twin-b/hostname
+  check "api does not" is "$hello" answers_of deploy/web http://api/
+  check "that pod ends" remove_pods twins
+  follow kubernetes-mesh Callers
+  check "the sidecar's metrics are open" curl -sSf "http://$(address_of web):20100/metrics"
+  check "permissive mode admits no denied pod of the mesh" fails call_from deploy/other http://web/
   follow kubernetes-mesh Without Write
 
   check "probes of all kinds pass" add_probed
   check "one fails" kubectl -n shop exec probed -c app -- rm /tmp/ok
   check "the sidecar's entry is critical" eventually is_critical
   check "a pod without a Service says so" sidecar_says probed 'no Service selects this pod'
-  check "a pod has two Services" add_second_service
-  check "it says so" sidecar_says twins 'only the Service twin-a leads here'
-  check "the second is closed" fails call_from deploy/other http://twin-b/hostname
-  check "both pods end" remove_pods probed twins
+  check "it ends" remove_pods probed
   check "a wrong upstream" refused_pod upstream 'connect-service-upstreams is no list' connect-service-upstreams=api
   check "a misspelt wish for a sidecar" refused_pod misspelt 'connect-inject is neither true nor false' connect-inject=ture
   check "the name of another service" refused_pod renamed 'cannot change its name web--shop' connect-service=api--shop
@@ -154,22 +170,27 @@ mesh() {
   check "and calls" is "$hello" call_from early http://api/
 }
 
-# add_caller NAME ACCOUNT INJECT REPLICAS: each pod calls api five times a second, and notes the time and the status in calls/NAME.
+# add_caller NAME ACCOUNT INJECT REPLICAS [SERVICE...]: each pod calls each Service, by default api, five times a second.
+# It notes the time, both ends and the status in calls/NAME.
 # shellcheck disable=SC2016  # the pod expands it
 add_caller() {
-  local loop='while sleep 0.2; do code=$(curl -s -m 10 -o /dev/null -w "%{http_code} %{errormsg}" http://api/)
-    echo "$(cut -d " " -f 1 /proc/uptime) $HOSTNAME $code" >>/calls/$0; done'
-  kubectl -n shop create deployment "$1" "--image=$image:0.6.0" "--replicas=$4" --dry-run=client -o json -- tini -- sh -c "$loop" "$1" |
+  local loop='while sleep 0.2; do for service in ${*:-api}; do
+    code=$(curl -s -m 10 -o /dev/null -w "%{http_code} %{errormsg}" "http://$service/")
+    echo "$(cut -d " " -f 1 /proc/uptime) $HOSTNAME>$service $code" >>/calls/$0; done; done'
+  chmod 755 "$work"
+  mkdir -p calls
+  chmod 777 calls
+  kubectl -n shop create deployment "$1" "--image=$image:0.6.0" "--replicas=$4" --dry-run=client -o json \
+    -- tini -- sh -c "$loop" "$1" "${@:5}" |
     jq --arg account "$2" --arg inject "$3" --arg calls "$work/calls" '.spec.template |=
       (.metadata.annotations["consul.hashicorp.com/connect-inject"] = $inject | .spec.serviceAccountName = $account
         | .spec.volumes = [{name: "calls", hostPath: {path: $calls}}]
         | .spec.containers[0] += {name: "app", volumeMounts: [{name: "calls", mountPath: "/calls"}]})' | kubectl create -f -
-  kubectl -n shop rollout status deployment "$1" --timeout=2m
+  await_rollouts "$1"
+  eventually test -s "calls/$1"
 }
 
 start_calls() {
-  chmod 755 "$work"
-  mkdir -m 777 calls
   kubectl -n shop delete deployment web other
   kubectl -n shop scale deployment api --replicas=2
   kubectl -n shop rollout status deployment api
@@ -179,19 +200,23 @@ start_calls() {
   add_caller outsider web false 1
 }
 
-has_calls() { [ "$(wc -l <"calls/$1")" -ge "$2" ]; }
-more_calls() { for name in allowed denied outsider; do eventually has_calls "$name" $(($(wc -l <"calls/$name") + 10)); done; }
-none_has_passed() { fails grep ' 200 $' calls/denied calls/outsider; }
+has_calls() { [ "$(wc -l <"$1")" -ge "$2" ]; }
+more_calls() { local file; for file in calls/*; do eventually has_calls "$file" $(($(wc -l <"$file") + 10)); done; }
+
+# The calls of `denied` and `outsider` must fail, and all others must pass.
+none_has_passed() { fails grep -r --include=denied --include=outsider ' 200 $' calls; }
+none_has_failed() { fails grep -rv --exclude=denied --exclude=outsider ' 200 $' calls; }
 
 # undisturbed COMMAND...: all allowed calls so far have passed, and no other.
 undisturbed() {
   "$@"
   more_calls
-  fails grep -v ' 200 $' calls/allowed
+  none_has_failed
   none_has_passed
 }
 
-roll_pods() { kubectl -n shop rollout restart deployment "$1" && kubectl -n shop rollout status deployment "$1" --timeout=5m; }
+await_rollouts() { local name; for name; do kubectl -n shop rollout status deployment "$name" --timeout=5m; done; }
+roll_pods() { kubectl -n shop rollout restart deployment "$@" && await_rollouts "$@"; }
 
 drain_api() {
   local node

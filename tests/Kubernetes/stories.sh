@@ -16,14 +16,21 @@ ln -s "$PRAETOR_BINARY" "$work/bin/praetor"
 cp "$KUBECONFIG" "$work/kubeconfig"
 unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 export PATH=$work/bin:$PATH KUBECONFIG=$work/kubeconfig chart=$api/Packaging/Helm image=localhost/praetor PYTHONDONTWRITEBYTECODE=1
-trap '[ $? = 0 ] || { kubectl get pods -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=12; }; rm -rf "$work"' EXIT
+show_cluster() { kubectl get pods -A -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=12; }
+trap '[ $? = 0 ] || show_cluster; rm -rf "$work"' EXIT
 
 # shellcheck source=SCRIPTDIR/second-day.sh
 source "$here/second-day.sh"
 # shellcheck source=SCRIPTDIR/mesh.sh
 source "$here/mesh.sh"
+# shellcheck source=SCRIPTDIR/mesh-adoption.sh
+source "$here/mesh-adoption.sh"
+# shellcheck source=SCRIPTDIR/mesh-upgrade.sh
+source "$here/mesh-upgrade.sh"
+# shellcheck source=SCRIPTDIR/applications.sh
+source "$here/applications.sh"
 
-is_read() { [[ $1 =~ nslookup|list-peers|app\ --\ curl|praetor\ (doctor|catalog|migrate|connect\ explain) ]]; }
+is_read() { [[ $1 =~ nslookup|list-peers|(app|outside)\ --\ curl|praetor\ (doctor|catalog|migrate|connect\ explain) ]]; }
 is() { [ "$("${@:2}")" = "$1" ]; }
 fails() { ! "$@"; }
 inside() { kubectl exec svc/praetor -- "$@"; }
@@ -48,9 +55,15 @@ remove_all() {
   local name namespace
   helm list -A -o json | jq -r '.[] | "\(.name) \(.namespace)"' |
     while read -r name namespace; do helm -n "$namespace" uninstall "$name" >/dev/null; done
-  kubectl delete deployments,jobs --all -A >/dev/null
+  # A firewall needs its time to take its rules off the nodes.
+  kubectl delete daemonsets -A -l app=firewall --cascade=foreground >/dev/null
+  kubectl delete deployments,statefulsets,jobs --all -A >/dev/null
   kubectl delete pods --all -A --force >/dev/null 2>&1
   kubectl delete namespace praetor consul shop bank --ignore-not-found >/dev/null
+  kubectl delete namespace -l story >/dev/null
+  # A release that kubectl has applied is unknown to Helm.
+  kubectl delete clusterroles,clusterrolebindings,mutatingadmissionpolicies,mutatingadmissionpolicybindings \
+    -l app.kubernetes.io/name=praetor >/dev/null
   kubectl uncordon -l kubernetes.io/os=linux >/dev/null
 }
 
