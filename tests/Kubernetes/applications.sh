@@ -39,8 +39,7 @@ library() {
   check "a chain of calls makes a page" reaches deploy/page http://page:8080/page 'page:8080(summary:8080,opinions-v2:8080(stars:8080))'
   check "each Service leads to its own versions" has_versions_apart
   check "a call without an intention is refused" is_kept_out deploy/page http://stars:8080/ stars:8080
-  check "the versions get the protocol http" \
-    kubectl exec -i svc/praetor -- praetor config write - <<<'Kind = "service-defaults", Name = "opinions--library", Protocol = "http"'
+  check "the versions get the protocol http" write_entry 'Kind = "service-defaults", Name = "opinions--library", Protocol = "http"'
   sleep 2
   check "each Service still leads to its own" has_versions_apart
 }
@@ -166,6 +165,11 @@ scraped() {
 
 has_one_answer() { [[ $(in_pod "$1" /app/ask.py "$2") =~ ^alerts-[01]:9093$ ]]; }
 
+make_permissive() {
+  write_entry 'Kind = "mesh", AllowEnablingPermissiveMutualTLS = true'
+  write_entry "Kind = \"service-defaults\", Name = \"$1\", MutualTLSMode = \"permissive\""
+}
+
 watch() {
   local wanted='8080=alerts-0:8080 8080=alerts-1:8080 8080=collector-0:8080 8443=exporter:8443'
   wanted+=' 9093=alerts-0:9093 9093=alerts-1:9093 9100=machine:9100 9443=exporter:9443'
@@ -174,6 +178,9 @@ watch() {
   check "a Service with affinity leads to one pod" has_one_answer collector-0 http://alerts:9093/
   check "a port on loopback stays closed" answers collector-0 "http://$(pod_address exporter):8081/" refused
   check "the dashboard cannot scrape" is_kept_out deploy/dashboard http://alerts-0.alerts-pods:8080/ alerts-0:8080
+  check "the exporter becomes permissive" make_permissive exporter--watch
+  check "a caller outside reaches it with its own TLS" reaches outside "https://$(pod_address exporter):9443/" exporter:9443
+  check "but not its port on loopback" answers outside "http://$(pod_address exporter):8081/" refused
 }
 
 add_application() {

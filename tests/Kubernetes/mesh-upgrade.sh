@@ -23,8 +23,7 @@ is_dropped() { says 'curl: (28)' curl -sS -m 2 "http://$(address_of api):8080/";
 start_upgrade_calls() {
   local name
   for name in other echo; do
-    kubectl exec -i svc/praetor -- praetor config write - \
-      <<<"Kind = \"service-intentions\", Name = \"$name--shop\", Sources = [{Name = \"web--shop\", Action = \"allow\"}]"
+    write_entry "Kind = \"service-intentions\", Name = \"$name--shop\", Sources = [{Name = \"web--shop\", Action = \"allow\"}]"
   done
   kubectl -n shop create serviceaccount echo
   kubectl -n shop create service clusterip echo --tcp=80:8080

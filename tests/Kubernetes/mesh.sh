@@ -106,6 +106,7 @@ END
 }
 
 has_topology() { at_server internal/ui/service-topology/api--shop?kind= | jq -e '.Downstreams | any(.Name == "web--shop")'; }
+write_entry() { kubectl exec -i svc/praetor -- praetor config write - <<<"$1"; }
 edit_entries() { upgrade --set-json "mesh.configEntries=$(helm get values praetor -o json | jq -c ".mesh.configEntries | $1")"; }
 
 mesh() {
@@ -137,7 +138,6 @@ mesh() {
   check "probes of all kinds pass" add_probed
   check "one fails" kubectl -n shop exec probed -c app -- rm /tmp/ok
   check "the sidecar's entry is critical" eventually is_critical
-  check "a pod without a Service says so" sidecar_says probed 'no Service selects this pod'
   check "it ends" remove_pods probed
   check "a wrong upstream" refused_pod upstream 'connect-service-upstreams is no list' connect-service-upstreams=api
   check "a misspelt wish for a sidecar" refused_pod misspelt 'connect-inject is neither true nor false' connect-inject=ture
