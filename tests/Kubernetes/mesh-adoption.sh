@@ -70,5 +70,6 @@ mesh_adoption() {
   check "they leave it" undisturbed set_sidecars false
   check "that caller passes again" call_from deploy/visitor http://strict-tcp/
   echo "        $(wc -l <calls/member) calls from the mesh, $(wc -l <calls/visitor) from outside"
+  check "the calls end" kubectl -n shop delete deployment member visitor --cascade=foreground
   check "the doctor finds nothing" eventually inside praetor doctor
 }

@@ -33,7 +33,6 @@ start_upgrade_calls() {
   await_rollouts api other
   add_caller early web true 1 api other
   add_caller late web true 1 api other
-  add_caller denied default true 1 api other
 }
 
 # One connection sends lines to a pod that returns them. Its pod ends if it breaks.
@@ -53,7 +52,7 @@ mix_sidecars() {
   local name
   roll_pods early
   for name in api other; do kubectl -n shop delete --wait=false "$(kubectl -n shop get pods -l "app=$name" -o name | head -n 1)"; done
-  eventually has_sidecars 'api 0.6.0,api previous,denied previous,early 0.6.0,late previous,other 0.6.0,other previous'
+  eventually has_sidecars 'api 0.6.0,api previous,early 0.6.0,late previous,other 0.6.0,other previous'
   await_rollouts api other
   sleep 5
 }
@@ -81,6 +80,9 @@ replace_sidecars() { follow_step 1 && follow_step 2; }
 widen_policy() { follow_step 3 && obey_policies; }
 change_routing() { follow_step 4 && eventually has_new_routing deploy/late; }
 
+# A note does not change the doctor's exit code.
+has_no_note() { inside praetor doctor && fails says NOTE inside praetor doctor; }
+
 upgrade_in_place() {
   chart=$PRAETOR_PREVIOUS_CHART install --set image.tag=previous
   chart=$PRAETOR_PREVIOUS_CHART follow kubernetes-mesh Switch Start
@@ -91,16 +93,17 @@ upgrade_in_place() {
   check "the chart is upgraded" undisturbed upgrade --set image.tag=
   check "the connection has lasted" has_held_connection
   check "old and new sidecars call each other" undisturbed mix_sidecars
-  check "the doctor advises the new routing" eventually finds mesh.routing
+  check "the doctor advises the new routing" eventually says mesh.routing inside praetor doctor
   check "all sidecars are replaced" undisturbed replace_sidecars
   check "the policy is widened" undisturbed widen_policy
+  check "a denied pod calls, too" undisturbed add_caller denied default true 1 api other
   check "the mesh has kept its routing" fails has_new_routing deploy/late
   check "another connection is held" hold_connection
   check "the routing changes" undisturbed change_routing
   check "the connection has lasted" has_held_connection
   check "a denied pod reaches no address" fails has_new_routing deploy/denied
   check "the called pods roll" undisturbed roll_pods api other
-  check "the doctor finds nothing" eventually inside praetor doctor
+  check "the doctor's advice has ended" eventually has_no_note
   echo "        $(cat calls/early calls/late | wc -l) allowed calls, $(wc -l <calls/denied) others"
 }
 
@@ -125,7 +128,7 @@ apply_new_mesh() {
   check "it has the new routing" has_new_routing_for first
   check "it is applied again, and its server restarts" apply_template --set server.config.log_level=debug
   check "it has kept the routing" has_new_routing_for second
-  check "the doctor finds nothing" eventually inside praetor doctor
+  check "the doctor finds nothing" eventually has_no_note
 }
 
 mesh_upgrade() {
