@@ -84,7 +84,7 @@ change_routing() { follow_step 4 && eventually has_new_routing deploy/late; }
 has_no_note() { inside praetor doctor && fails says NOTE inside praetor doctor; }
 
 upgrade_in_place() {
-  chart=$PRAETOR_PREVIOUS_CHART install --set image.tag=previous
+  chart=$PRAETOR_PREVIOUS_CHART install --set image.tag=previous,mesh.enabled=true
   chart=$PRAETOR_PREVIOUS_CHART follow kubernetes-mesh Switch Start
   check "the nodes admit only the port 20000" start_firewall
   check "they drop a call to another" is_dropped
