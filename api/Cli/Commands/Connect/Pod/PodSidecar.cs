@@ -10,6 +10,7 @@ using Praetor.Api.Proxy.Requests;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Memory;
 using Praetor.Runtime.Admission;
 using Praetor.Transport.Http1;
 
