@@ -29,6 +29,8 @@ source "$here/mesh-adoption.sh"
 source "$here/mesh-upgrade.sh"
 # shellcheck source=SCRIPTDIR/applications.sh
 source "$here/applications.sh"
+# shellcheck source=SCRIPTDIR/generated.sh
+source "$here/generated.sh"
 
 is_read() { [[ $1 =~ nslookup|list-peers|(app|outside)\ --\ curl|praetor\ (doctor|catalog|migrate|connect\ explain) ]]; }
 is() { [ "$("${@:2}")" = "$1" ]; }
