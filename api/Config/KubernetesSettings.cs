@@ -112,7 +112,12 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
             keys.Report($"{Key}: {GoQuote.Quote(text)} is neither kubernetes nor accounts");
         else if (text.Length > 0 && !keys.Flag("kubernetes.sync.mesh"))
             keys.Warnings.NoEffect(Key, $"{Key} has no effect without kubernetes.sync.mesh");
-        return text == "kubernetes" ? MeshRouting.Kubernetes : text == "accounts" ? MeshRouting.Accounts : MeshRouting.Unset;
+        return text switch
+        {
+            "kubernetes" => MeshRouting.Kubernetes,
+            "accounts" => MeshRouting.Accounts,
+            _ => MeshRouting.Unset,
+        };
     }
 
     [GeneratedRegex(@"^[a-z0-9-]+/[a-z0-9.-]+-[0-9]{1,9}\z")]

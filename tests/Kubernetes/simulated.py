@@ -23,7 +23,8 @@ from typing import Any
 Object = dict[str, Any]
 BINARY = str(Path(sys.argv[1]).resolve())
 PODS, CALLABLE = (int(number) for number in (sys.argv[2:] + ["10000", "20"][len(sys.argv) - 2:]))
-REPLICAS, CHANGES = 10, 200
+REPLICAS = 10
+CHANGES = 200
 ACCOUNTS = PODS // REPLICAS
 objects: dict[str, list[Object]] = {"nodes": []}
 events: dict[str, "queue.Queue[Object]"] = {kind: queue.Queue() for kind in ("pods", "services", "endpointslices", "nodes")}

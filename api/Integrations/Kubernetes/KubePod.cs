@@ -74,7 +74,9 @@ internal sealed record KubePod
 
     public static KubePod Read(JsonElement item)
     {
-        (JsonElement metadata, JsonElement spec, JsonElement status) = (item.Field("metadata"), item.Field("spec"), item.Field("status"));
+        JsonElement metadata = item.Field("metadata");
+        JsonElement spec = item.Field("spec");
+        JsonElement status = item.Field("status");
         JsonElement ready = status.Field("conditions").Elements().FirstOrDefault(static each => each.Text("type") == "Ready");
         JsonElement[] first = [.. spec.Field("initContainers").Elements()];
         JsonElement[] ports = PortsOf(spec.Field("containers").Elements());

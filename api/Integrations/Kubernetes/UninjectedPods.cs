@@ -27,8 +27,9 @@ internal sealed class UninjectedPods(KubernetesClient kubernetes, TimeProvider t
         {
             lock (_gate)
             {
-                return _failure is not null ? $"pods without their sidecar are not looked for, because {_failure}"
-                    : _found.Count == 0 ? null
+                if (_failure is not null)
+                    return $"pods without their sidecar are not looked for, because {_failure}";
+                return _found.Count == 0 ? null
                     : $"pods that ask for a sidecar have none, and are open to all until they are replaced: {PodNames.Some(_found)}";
             }
         }

@@ -90,8 +90,9 @@ public sealed class PodProbesTests
         await using CannedServer app = AtPod(request =>
         {
             string host = request.Split("\r\n")[1]["Host: ".Length..];
-            return request.StartsWith("GET /broken") ? CannedServer.Answer("500 Oops")
-                : request.StartsWith("GET /fine") ? s_ok
+            if (request.StartsWith("GET /broken"))
+                return CannedServer.Answer("500 Oops");
+            return request.StartsWith("GET /fine") ? s_ok
                 : Redirect(location.Replace("HOST", host).Replace("PORT", host.Split(':')[1]), status);
         });
 

@@ -119,14 +119,19 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         Protocol = Protocol,
         ConnectTimeoutNs = _config.LocalConnectTimeoutMs > 0 ? _config.LocalConnectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs,
         Endpoints = [socket.Length > 0 ? new PlanEndpoint(socket, 0, true, 1) : new PlanEndpoint(LocalAddress, port, true, 1)],
-        SecondAddress = _proxy.LocalServiceAddress.Length + socket.Length > 0 ? ""
-            : builder.Request.IsForPod ? registration.Address
-            : builder.IsDualStack ? Hosts.Loopback6
-            : "",
+        SecondAddress = _proxy.LocalServiceAddress.Length + socket.Length > 0 ? "" : SecondLocalAddress(),
         SourceAddress = builder.Request.IsForPod && !PodTags.Has(registration, PodTags.Localhost)
             ? Texts.FirstOf(registration.Address, PlanCluster.OtherLoopback)
             : "",
     };
+
+    /// <summary>Where a service is tried that refuses at the default address.</summary>
+    private string SecondLocalAddress()
+    {
+        if (builder.Request.IsForPod)
+            return registration.Address;
+        return builder.IsDualStack ? Hosts.Loopback6 : "";
+    }
 
     /// <summary>Paths that everyone may call without TLS, each on a port of its own.</summary>
     private void AddExposedPaths(string address)

@@ -43,8 +43,9 @@ public sealed record KubeletProbe(string Kind, int Port, string Path, IReadOnlyL
         using (check)
         {
             CheckResult result = await check.RunAsync(deadline).ConfigureAwait(false);
-            return result.Status == CheckStatus.Passing ? KubeletResult.Passed
-                : result.IsUnanswered || check is TcpProbe ? KubeletResult.Unanswered(result.Output)
+            if (result.Status == CheckStatus.Passing)
+                return KubeletResult.Passed;
+            return result.IsUnanswered || check is TcpProbe ? KubeletResult.Unanswered(result.Output)
                 : new((int)HttpStatusCode.ServiceUnavailable, result.Output);
         }
     }

@@ -60,7 +60,9 @@ internal sealed partial class PodProbes
         }
 
         KubeletResult result = await run;
-        return runs.Listed.IsNamed ? result.Status : result.HasPassed ? 200 : 503;
+        if (runs.Listed.IsNamed)
+            return result.Status;
+        return result.HasPassed ? 200 : 503;
     }
 
     private static void RefuseClash(ListedProbe earlier, ListedProbe later)

@@ -18,9 +18,12 @@ internal sealed record KubeletRequest(KubeletProbe Probe, GoUrl Url, string Host
     /// <summary>Headers that are not sent as the probe lists them.</summary>
     private static readonly string[] s_special = ["Host", "User-Agent", "Content-Length", "Transfer-Encoding", "Trailer"];
 
-    public int Port => Url.Port.Length == 0 ? (Url.Scheme == Uri.UriSchemeHttps ? 443 : 80)
-        : ushort.TryParse(Url.Port, CultureInfo.InvariantCulture, out ushort port) ? port
-        : throw new FormatException($"invalid port {Url.Port}");
+    public int Port => Url.Port switch
+    {
+        "" => Url.Scheme == Uri.UriSchemeHttps ? 443 : 80,
+        _ when ushort.TryParse(Url.Port, CultureInfo.InvariantCulture, out ushort port) => port,
+        _ => throw new FormatException($"invalid port {Url.Port}"),
+    };
 
     /// <summary>Returns the first request. Of a path that is a URL, only path and query count. One that is none is escaped.</summary>
     public static KubeletRequest Of(KubeletProbe probe, HostPort pod)
