@@ -43,8 +43,8 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
         Part = "HasLoadBalancerEndpoints")]
     [Setting("kubernetes.sync.node_port_address", "For NodePorts: `ExternalFirst`, `ExternalOnly` or `InternalOnly`.", Part = "NodePorts")]
     [Setting("kubernetes.sync.mesh", "Writes the entries of [pods with a sidecar](../Guides/kubernetes-mesh.md).", Part = "HasMesh")]
-    [Setting("kubernetes.sync.mesh_routing", "What routes calls between pods: `kubernetes` or `accounts`. Unset, a mesh keeps its own.",
-        Part = "Routing")]
+    [Setting("kubernetes.sync.mesh_routing", "What routes calls between pods: `kubernetes` or `accounts`.", Part = "Routing",
+        Default = "`accounts` for a mesh of 0.5.0, else `kubernetes`")]
     public SyncRules Sync { get; } = RulesOf(keys, new SyncRules());
 
     private static string PodOf(ConfigReader keys)

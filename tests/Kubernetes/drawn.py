@@ -53,10 +53,11 @@ def is_running(pod: Json) -> bool:
 
 
 def create_namespaces() -> None:
-    """What exists stays as it is."""
+    """What exists stays as it is. By their label the next story removes them, because it has another CA."""
     authority = {"metadata": {"name": "praetor-ca"}, "data": {"ca.pem": Path("cluster/consul-agent-ca.pem").read_text()}}
     for space in NAMESPACES:
-        items: list[tuple[str, Json]] = [("", {"metadata": {"name": space}}), (f"/{space}/configmaps", authority)]
+        items: list[tuple[str, Json]] = [("", {"metadata": {"name": space, "labels": {"story": "generated"}}})]
+        items += [(f"/{space}/configmaps", authority)]
         items += [(f"/{space}/serviceaccounts", {"metadata": {"name": name}}) for name in ACCOUNTS]
         for folder, item in items:
             try:

@@ -31,7 +31,7 @@ public class KeyEffectTests
     private static readonly string[] s_values =
     [
         "true", "false", "7", "8", """{"port": 7}""", """{"port": 8}""",
-        "\"InternalOnly\"", "\"10.128.0.0/9\"",
+        "\"InternalOnly\"", "\"accounts\"", "\"10.128.0.0/9\"",
         .. "7h 8h 7MB 10.0.0.7 fd00::7 10.0.0.0/8 fd00::/64 http://a +a built-in mesh-gateway 640".Split(' ').Select(text => $"\"{text}\""),
     ];
 

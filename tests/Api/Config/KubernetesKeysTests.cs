@@ -9,12 +9,12 @@ public class KubernetesKeysTests
     private const string Sync = """
         {"enabled": true, "token": "t", "node_name": "n", "owner": "o", "take_over": true, "default": false, "service_prefix": "p",
          "add_namespace_suffix": false, "tag": "g", "allow_namespaces": ["a"], "deny_namespaces": [], "cluster_ip_services": false,
-         "load_balancer_endpoints": true, "node_port_address": "InternalOnly", "mesh": true}
+         "load_balancer_endpoints": true, "node_port_address": "InternalOnly", "mesh": true, "mesh_routing": "kubernetes"}
         """;
 
     [Theory]
-    [InlineData("{}", """[false,"","k8s-sync","",false,true,"",true,"k8s",["*"],["kube-system","kube-public"],true,false,0,false]""")]
-    [InlineData(Sync, """[true,"t","n","o",true,false,"p",false,"g",["a"],[],false,true,2,true]""")]
+    [InlineData("{}", """[false,"","k8s-sync","",false,true,"",true,"k8s",["*"],["kube-system","kube-public"],true,false,0,false,0]""")]
+    [InlineData(Sync, """[true,"t","n","o",true,false,"p",false,"g",["a"],[],false,true,2,true,2]""")]
     public void Each_key_of_the_sync_has_its_default_and_is_read(string sync, string expected)
     {
         KubernetesSettings read = ConfigHarness.Good($$"""{"kubernetes": {"sync": {{sync}} } }""").Kubernetes;
@@ -30,6 +30,7 @@ public class KubernetesKeysTests
     [InlineData("""{"mesh_login": true}""", "kubernetes.mesh_login: only servers")]
     [InlineData("""{"sync": {"node_name": "a/b"}}""", "kubernetes.sync.node_name")]
     [InlineData("""{"sync": {"node_port_address": "1"}}""", "is none of ExternalFirst")]
+    [InlineData("""{"sync": {"mesh_routing": "pods"}}""", "is neither kubernetes nor accounts")]
     public void A_bad_value_is_refused(string stanza, string error) =>
         Assert.Contains(error, ConfigHarness.Error($$"""{"kubernetes": {{stanza}} }"""));
 
