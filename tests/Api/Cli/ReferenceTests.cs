@@ -101,7 +101,8 @@ public sealed class ReferenceTests
         {
             "connect proxy", "C S",
             "address bind-address deregister-after-critical drain-time expose-servers gateway listen log-json log-level "
-            + "login-bearer-token-file login-method pod pprof-addr probe proxy-id register register-id service service-addr sidecar-for "
+            + "login-bearer-token-file login-method pod pod-addr pprof-addr probe proxy-id register register-id service service-addr "
+            + "sidecar-for "
             + "status-addr tcp-idle-timeout upstream wan-address"
         },
         {
