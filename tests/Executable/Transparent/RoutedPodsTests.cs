@@ -3,7 +3,7 @@ using static Praetor.Tests.Host.Gateways.GatewaySteps;
 
 namespace Praetor.Tests.Executable.Transparent;
 
-/// <summary>Sidecars that follow routes, with the real kernel (kubernetes 6.4). A call through a sidecar comes from the called pod.</summary>
+/// <summary>Sidecars that follow routes, with the real kernel (kubernetes 6.4). A call through one comes from the called pod.</summary>
 public sealed class RoutedPodsTests(ThreePods pods) : IClassFixture<ThreePods>
 {
     private const string AtB = "b:80 from 10.9.2.2", AtNode = "node:80 from 10.9.1.2";
