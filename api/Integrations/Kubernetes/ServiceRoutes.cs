@@ -1,5 +1,5 @@
-using System.Net;
 using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans.Pods;
 
 namespace Praetor.Api.Integrations.Kubernetes;
@@ -44,7 +44,7 @@ internal sealed class ServiceRoutes
     /// <summary>Adds the routes of a port at the addresses of one family.</summary>
     private void AddFamily(KubePort port, string clusterIp)
     {
-        bool IsOfFamily(string address) => IPAddress.TryParse(address, out _) && Hosts.IsIPv6(address) == Hosts.IsIPv6(clusterIp);
+        bool IsOfFamily(string address) => GoAddress.TryParse(address, out _) && Hosts.IsIPv6(address) == Hosts.IsIPv6(clusterIp);
         List<Target> targets = [.. TargetsOf(port, IsOfFamily)];
         string[] accounts = [.. targets.Select(static each => each.Pod?.Name).OfType<string>().Distinct()];
         if (accounts.Length == 0)

@@ -120,10 +120,10 @@ internal sealed class Instance
     private Task<Link> DialAsync(string host, CancellationToken cancellation)
     {
         int port = host.Length > 0 && host == Cluster.Plan.OwnAddress ? SidecarPorts.Mesh : Endpoint.Port;
-        if (Cluster.Plan.SourceAddress.Length == 0 || !IPAddress.TryParse(host, out IPAddress? target))
+        if (Cluster.Plan.SourceAddress.Length == 0 || !GoAddress.TryParse(host, out IPAddress? target))
             return Link.DialAsync(host, port, Cluster.UseEventLoops, cancellation);
-        IPAddress source = IPAddress.Parse(Cluster.Plan.SourceAddress);
-        IPAddress from = source.AddressFamily == target.AddressFamily ? source : IPAddress.Parse(PlanCluster.OtherLoopback);
+        IPAddress source = GoAddress.Parse(Cluster.Plan.SourceAddress);
+        IPAddress from = source.AddressFamily == target.AddressFamily ? source : GoAddress.Parse(PlanCluster.OtherLoopback);
         return Link.DialAsync(new IPEndPoint(target, port), from, Cluster.UseEventLoops, cancellation);
     }
 }
