@@ -43,7 +43,7 @@ internal sealed class CatalogSync(
     private volatile bool _keepsAccounts;
     private long _comparedIndex;
 
-    /// <summary>True while it writes a mesh that keeps the routing of 0.5.0, and nobody has asked for that. Thread-safe.</summary>
+    /// <summary>True if no routing is set, and the mesh still routes by accounts, as in 0.5.0. Thread-safe.</summary>
     public bool KeepsAccounts => _keepsAccounts;
 
     /// <summary>What is wrong with single Services and pods. Thread-safe.</summary>

@@ -7,12 +7,12 @@ namespace Praetor.Api.Integrations.Kubernetes;
 /// that it concerns, and <see cref="Settle"/> computes only those. Pure, not thread-safe.
 /// </summary>
 /// <param name="rules">Settings.</param>
+/// <param name="slices">Those of all Services. Their owner tells <see cref="Replace"/> of each change.</param>
 /// <param name="mark">Gets each name in the catalog whose entries may have changed.</param>
-internal sealed class MeshModel(SyncRules rules, Action<string> mark)
+internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> mark)
 {
     private readonly Dictionary<string, SyncedPod> _pods = [];
     private readonly Dictionary<string, KubeService> _services = [];
-    private readonly Dictionary<string, KubeSlice> _slices = [];
 
     /// <summary>The Services and the pods of each namespace.</summary>
     private readonly Groups _servicesIn = new(), _podsIn = new();
@@ -20,8 +20,8 @@ internal sealed class MeshModel(SyncRules rules, Action<string> mark)
     /// <summary>The pods of each name in the catalog, of each Service, and of each <see cref="KubeEndpoint.Reference"/>.</summary>
     private readonly Groups _podsOf = new(), _selected = new(), _podsAt = new();
 
-    /// <summary>The slices of each Service, and of each <see cref="KubeEndpoint.Reference"/>.</summary>
-    private readonly Groups _slicesOf = new(), _slicesAt = new();
+    /// <summary>The slices of each <see cref="KubeEndpoint.Reference"/>.</summary>
+    private readonly Groups _slicesAt = new();
 
     /// <summary>The tags that Services give to each pod.</summary>
     private readonly Groups _tagsOf = new();
@@ -70,14 +70,15 @@ internal sealed class MeshModel(SyncRules rules, Action<string> mark)
         Routes.Want($"pod {source.Key}", IsRouted ? pod.Routes() : []);
     }
 
-    public void Take(KubeSlice slice, bool isGone)
+    /// <summary>Takes the change of a slice. A new one has no old state, and one that is gone no present state.</summary>
+    public void Replace(KubeSlice? old, KubeSlice? now)
     {
         if (!IsRouted)
             return;
-        if (_slices.Remove(slice.Name, out KubeSlice? old))
+        if (old is not null)
             Index(old, isGone: true);
-        if (!isGone)
-            Index(_slices[slice.Name] = slice, isGone: false);
+        if (now is not null)
+            Index(now, isGone: false);
         foreach (KubeEndpoint endpoint in (old?.Endpoints ?? []).Where(each => _slicesAt[each.Reference].Count == 0))
             _departed.Remove(endpoint.Reference);
     }
@@ -146,7 +147,7 @@ internal sealed class MeshModel(SyncRules rules, Action<string> mark)
         {
             Set(_podsAt, reference, source.Key, isGone);
             foreach (string slice in _slicesAt[reference])
-                MarkService(_slices[slice].Service);
+                MarkService(slices[slice].Service);
         }
 
         if (!isGone)
@@ -157,7 +158,6 @@ internal sealed class MeshModel(SyncRules rules, Action<string> mark)
 
     private void Index(KubeSlice slice, bool isGone)
     {
-        Set(_slicesOf, slice.Service, slice.Name, isGone);
         foreach (KubeEndpoint endpoint in slice.Endpoints.Where(static each => each.Reference.Length > 0))
             Set(_slicesAt, endpoint.Reference, slice.Name, isGone);
         MarkService(slice.Service);
@@ -172,7 +172,7 @@ internal sealed class MeshModel(SyncRules rules, Action<string> mark)
     private ServiceRoutes RoutesOf(KubeService service)
     {
         IEnumerable<MeshEndpoint> endpoints =
-            from slice in _slicesOf[service.Key].Select(name => _slices[name])
+            from slice in slices.Of(service.Key)
             from endpoint in slice.Endpoints
             where !_departed.Contains(endpoint.Reference) && endpoint is not { IsTerminating: true, IsServing: false, IsReady: false }
             select new MeshEndpoint(slice, endpoint, _podsAt[endpoint.Reference].Select(key => _pods[key]).FirstOrDefault());

@@ -16,11 +16,8 @@ internal sealed class SyncModel(SyncRules rules)
     private static readonly StringComparer s_anyCase = StringComparer.OrdinalIgnoreCase;
 
     private readonly Dictionary<string, SyncedService> _services = [];
-    private readonly Dictionary<string, KubeSlice> _slices = [];
+    private readonly Slices _slices = new();
     private readonly Dictionary<string, KubeNode> _nodes = [];
-
-    /// <summary>The names of the slices of each Service.</summary>
-    private readonly Groups _slicesOf = new();
 
     /// <summary>The Services of each name in the catalog.</summary>
     private readonly Groups _claims = new();
@@ -39,7 +36,7 @@ internal sealed class SyncModel(SyncRules rules)
     /// <summary>True while the entries of pods are changed for routes. Callers must not follow these before their targets can.</summary>
     private bool _preparesPods;
 
-    private MeshModel Mesh => field ??= new(rules, Mark);
+    private MeshModel Mesh => field ??= new(rules, _slices, Mark);
 
     /// <summary>True if the catalog has all that it should, once there are no further changes.</summary>
     public bool IsWhole => _refusals.Count == 0 && (_hasNodes || !NodePorts().Any());
@@ -67,19 +64,12 @@ internal sealed class SyncModel(SyncRules rules)
 
     public void Take(KubeSlice slice, bool isGone)
     {
-        Mesh.Take(slice, isGone);
-        // The label of a slice can change.
-        if (_slices.Remove(slice.Name, out KubeSlice? old))
-        {
-            _slicesOf.Remove(old.Service, old.Name);
+        KubeSlice? old = _slices.Take(slice, isGone);
+        Mesh.Replace(old, isGone ? null : slice);
+        if (old is not null)
             MarkService(old.Service);
-        }
-
-        if (isGone)
-            return;
-        _slices[slice.Name] = slice;
-        _slicesOf.Add(slice.Service, slice.Name);
-        MarkService(slice.Service);
+        if (!isGone)
+            MarkService(slice.Service);
     }
 
     /// <summary>Takes the whole list of Nodes. Until then, names with a NodePort Service stay as they are.</summary>
@@ -246,7 +236,7 @@ internal sealed class SyncModel(SyncRules rules)
         foreach (string key in _claims[name].OrderBy(key => _services[key].IsRenamed ? 1 : 0))
         {
             Dictionary<string, SyncedInstance> own = new(s_anyCase);
-            foreach (SyncedInstance instance in _services[key].Instances(_slicesOf[key].Select(slice => _slices[slice]), _nodes))
+            foreach (SyncedInstance instance in _services[key].Instances(_slices.Of(key), _nodes))
             {
                 if (own.GetValueOrDefault(instance.Service.Id) is not { } first || CheckStatus.IsWorse(first.Status, instance.Status))
                     own[instance.Service.Id] = instance;

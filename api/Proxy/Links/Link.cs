@@ -49,7 +49,7 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
         throw failure;
     }
 
-    /// <summary>Connects to an address. The kernel chooses the own one, unless <paramref name="from"/> is given.</summary>
+    /// <summary>Connects to an address. <paramref name="from"/> is the source address; if it is null, the kernel chooses.</summary>
     public static async Task<Link> DialAsync(EndPoint target, IPAddress? from, bool useLoops, CancellationToken cancellation)
     {
         if (useLoops && await LoopStream.ConnectAsync(target, cancellation, from).ConfigureAwait(false) is { } stream)

@@ -41,7 +41,7 @@ internal sealed class PlainCluster
     /// <summary>Returns the Service that has this address and port, or null.</summary>
     public Front? FrontAt(Dial dial) => _rules.GetValueOrDefault(dial)?.Front;
 
-    /// <summary>Returns all that is worth dialling, also ports that are for UDP, on the wrong node, or of nobody.</summary>
+    /// <summary>Returns the addresses and ports to call. Some lead nowhere: ports for UDP, of another node, or unused.</summary>
     public IEnumerable<Dial> Dials()
     {
         IEnumerable<Dial> ofPods = from pod in Application.Running
