@@ -99,7 +99,9 @@ outage() {
   check "one of those crashes" crash_first
   check "and restarts" eventually is 1 restarts_of praetor-server-0
   check "the cluster takes a write" eventually inside praetor kv put after typo
-  check "helm rollback" helm rollback praetor --wait --timeout 5m
+  # With --wait, Helm fails if it still sees the stopped server in CrashLoopBackOff.
+  check "helm rollback" helm rollback praetor
+  check "replaces that server" kubectl rollout status statefulset praetor-server --timeout=5m
   check "three servers vote" eventually has_voters 3
 
   check "two servers cannot return" lose_majority
