@@ -6,16 +6,10 @@ The exit code is 2 after a wrong answer, or if something could not be measured.
 
 import argparse
 import functools
-import http.client
-import os
-import shlex
 import sys
 import time
-import uuid
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
-from decimal import Decimal
-from pathlib import Path
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from statistics import median
 
 import busy_costs
@@ -24,107 +18,90 @@ import data
 import pages
 import rivals
 from busy_catalog import MIN_INSTANCES, SMALLEST, Catalog, skewed
-from lab import Failure, Lab, Server, acl_config, choose_network, find_tool, open_lab
-from rounds import alternating
+from comparing import MICROSECONDS, OURS, Program, Round, add_programs, command_of, compared, figure, programs_of, publish
+from lab import Lab, Server, find_tool
 
-OURS, INSTANCES, ROUNDS = "measured", 50_000, 5
-SECONDS, UNITS = {"rates": 5, "costs": 2}, {"rates": "/s", "costs": "\N{MICRO SIGN}s"}
+INSTANCES = 50_000
+ROUNDS = {"rates": 3, "costs": 5}
+SECONDS = {"rates": 3, "costs": 2}
 # The heap of a server with the Helm chart's default memory: 768 MiB.
 CHART_HEAP = {"DOTNET_GCHeapHardLimit": "30000000"}
-# Runs a round of so many seconds, and returns its figure.
-Round = Callable[[int], float]
+CACHED = ", with caches"
 
 
-@dataclass(frozen=True)
-class Program:
-    name: str
-    binary: Path
-    instances: int
-
-    @property
-    def is_consul(self) -> bool:
-        return self.name.lower().startswith("consul")
-
-
-def filled(lab: Lab, program: Program, sizes: Sequence[int], environment: Mapping[str, str] | None = None) -> tuple[Server, Catalog]:
-    began, binary = time.monotonic(), program.binary
-    server = rivals.consul(lab, binary) if program.is_consul else lab.server(binary, acl_config(str(uuid.uuid4())), environment)
+def filled(
+    lab: Lab, program: Program, sizes: Sequence[int], environment: Mapping[str, str] | None = None
+) -> tuple[Server, Catalog]:
+    began = time.monotonic()
+    server = lab.server(program.binary, program.config, environment)
     catalog = Catalog(server, sizes)
     catalog.fill()
     print(f"{program.name}: {sum(sizes):,} instances in {len(sizes):,} services, {time.monotonic() - began:.0f} s", file=sys.stderr)
     return server, catalog
 
 
-def rates(lab: Lab, program: Program) -> dict[str, Round]:
-    server, catalog = filled(lab, program, skewed(program.instances))
-    client = rivals.consul(lab, program.binary, server) if program.is_consul else lab.client(server, acl_config(server.token))
+def loads(lab: Lab, program: Program, instances: int) -> dict[str, busy_rates.Load]:
+    server, catalog = filled(lab, program, skewed(instances))
+    client = lab.client(server, program.config)
     data.restrict(server, client)
-    loads = busy_rates.loads(lab, server, client, catalog)
-    return {what: functools.partial(busy_rates.rate, load, catalog) for what, load in loads.items()}
+    return busy_rates.loads(lab, server, client, catalog, program.name.endswith(CACHED))
 
 
-def costs(lab: Lab, program: Program) -> dict[str, Round]:
+def rates(lab: Lab, sized: Sequence[tuple[Program, int]], given: argparse.Namespace) -> Iterator[pages.Figure]:
+    """Each Consul also runs with its caches. They do not always help under changes, so the better of the two counts in each row."""
+    consuls = [(program, size) for program, size in sized if program.is_consul]
+    cached = [(replace(each, name=each.name + CACHED, extra=rivals.DNS_CACHE), size) for each, size in consuls]
+    every = {program.name: loads(lab, program, size) for program, size in [*sized, *cached]}
+    titles = [what for what in every[OURS] if given.only in what]
+    for what in titles:
+        for own in every.values():
+            busy_rates.fill_cache(own[what])
+        rounds = {name: functools.partial(busy_rates.rate, own[what]) for name, own in every.items()}
+        samples = compared(what, rounds, given.rounds, given.seconds, max(1, given.seconds // 2))
+        for program, _ in consuls:
+            samples[program.name] = max(samples[program.name], samples.pop(program.name + CACHED), key=median)
+        yield figure(what, "/s", samples)
+        if what != titles[-1]:
+            for own in every.values():
+                busy_rates.empty_cache(own[what])
+
+
+def cases(lab: Lab, program: Program, instances: int) -> dict[str, Round]:
     # DNS over many services has a server of its own, with 600 services of 60 instances. A larger catalog would not fit its heap.
-    many = 600 * min(program.instances, INSTANCES) // INSTANCES
+    many = 600 * min(instances, INSTANCES) // INSTANCES
 
     def rounds_at(server: Server, catalog: Catalog) -> dict[str, Round]:
         data.restrict(server)
         cases = busy_costs.cases(server, catalog, many)
         return {what: functools.partial(busy_costs.cost, case, server, catalog) for what, case in cases.items()}
 
-    rounds = rounds_at(*filled(lab, program, skewed(program.instances)))
+    rounds = rounds_at(*filled(lab, program, skewed(instances)))
     rounds[busy_costs.DNS_MANY] = rounds_at(*filled(lab, program, [60] * many + [SMALLEST], CHART_HEAP))[busy_costs.DNS_MANY]
     return rounds
 
 
-def compared(targets: Mapping[str, Round], rounds: int, seconds: int) -> dict[str, list[float]]:
-    """The first round of each target is short, and only warms it up."""
-    samples: dict[str, list[float]] = {name: [] for name in targets}
-    for name in [*targets, *alternating(list(targets), rounds)]:
-        print(f"  {name}{'' if samples[name] else ', warm-up'}:", end="", file=sys.stderr)
-        samples[name].append(targets[name](seconds if samples[name] else max(1, seconds // 2)))
-        print(f" {samples[name][-1]:,.1f}", file=sys.stderr)
-    return {name: values[1:] for name, values in samples.items()}
-
-
-def figure(what: str, unit: str, samples: Mapping[str, list[float]]) -> pages.Figure:
-    def rounded(value: float) -> Decimal:
-        return Decimal(f"{Decimal(f'{value:.3g}'):f}")
-
-    medians = {name: rounded(median(values)) for name, values in samples.items()}
-    ranges = {name: [rounded(min(values)), rounded(max(values))] for name, values in samples.items()}
-    return {"what": what, "value": medians.pop(OURS), "unit": unit, "against": medians, "ranges": ranges}
-
-
-def executable(text: str) -> Path:
-    if not (os.path.isfile(text) and os.access(text, os.X_OK)):
-        raise argparse.ArgumentTypeError(f"{text!r} is not an executable file")
-    return Path(text).resolve()
-
-
-def named(text: str) -> tuple[str, Path]:
-    name, _, path = text.partition("=")
-    if name in ("", OURS) or not path:
-        raise argparse.ArgumentTypeError(f"expected NAME=BINARY, not {text!r}")
-    return name, executable(path)
+def costs(lab: Lab, sized: Sequence[tuple[Program, int]], given: argparse.Namespace) -> Iterator[pages.Figure]:
+    every = {program.name: cases(lab, program, size) for program, size in sized}
+    for what in (what for what in every[OURS] if given.only in what):
+        rounds = {name: own[what] for name, own in every.items()}
+        yield figure(what, MICROSECONDS, compared(what, rounds, given.rounds, given.seconds, max(1, given.seconds // 2)))
 
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="load/busy.sh", description=__doc__)
     parser.add_argument("kind", choices=SECONDS)
-    parser.add_argument("binary", type=executable)
-    parser.add_argument("others", type=named, nargs="*", metavar="NAME=BINARY", help="a name that begins with Consul gets its settings")
+    add_programs(parser)
     parser.add_argument("--instances", type=int, default=INSTANCES)
     parser.add_argument("--beside", type=int, action="append", default=[], metavar="INSTANCES", help="also the binary with this size")
-    parser.add_argument("--rounds", type=int, default=ROUNDS)
-    parser.add_argument("--seconds", type=int, help="of a round; 5 for rates and 2 for costs")
+    parser.add_argument("--rounds", type=int, help="3 for rates and 5 for costs")
+    parser.add_argument("--seconds", type=int, help="of a round; 3 for rates and 2 for costs")
     parser.add_argument("--only", default="", metavar="TEXT", help="the rows whose title contains this")
-    parser.add_argument("--record", metavar="HARDWARE", help="write the figures into load/figures.json and the pages")
     given = parser.parse_args()
+    given.rounds = ROUNDS[given.kind] if given.rounds is None else given.rounds
     given.seconds = SECONDS[given.kind] if given.seconds is None else given.seconds
     if min([given.instances, *given.beside]) < MIN_INSTANCES or min(given.rounds, given.seconds) < 1:
         parser.error(f"a run needs at least {MIN_INSTANCES} instances, and one round of one second")
-    is_whole = (given.instances, given.rounds, given.seconds, given.only) == (INSTANCES, ROUNDS, SECONDS[given.kind], "")
+    is_whole = (given.instances, given.rounds, given.seconds, given.only) == (INSTANCES, ROUNDS[given.kind], SECONDS[given.kind], "")
     if given.record and not (is_whole and given.others):
         parser.error("--record needs a program to compare with, and the default size, rounds and rows, which the pages describe")
     if given.kind == "rates" and not (find_tool("wrk") and find_tool("cc")):
@@ -132,36 +109,14 @@ def parse() -> argparse.Namespace:
     return given
 
 
-def command_of(given: argparse.Namespace) -> str:
-    """The command line without the paths of this machine."""
-    words = ["load/busy.sh", given.kind, "out/praetor", *(f"{name}=BINARY" for name, _ in given.others)]
-    return shlex.join([*words, *(f"--beside={size}" for size in given.beside)])
-
-
-def main() -> int:
-    given, figures, is_failed = parse(), [], False
-    programs = [Program(name, binary, given.instances) for name, binary in [(OURS, given.binary), *given.others]]
-    programs += [Program(f"with {size:,}", given.binary, size) for size in given.beside]
-    try:
-        with open_lab(choose_network()) as lab, lab.apart():
-            rounds = {program.name: (rates if given.kind == "rates" else costs)(lab, program) for program in programs}
-            for what in (what for what in rounds[OURS] if given.only in what):
-                print(what, file=sys.stderr)
-                samples = compared({name: own[what] for name, own in rounds.items()}, given.rounds, given.seconds)
-                figures.append(figure(what, UNITS[given.kind], samples))
-            if not figures:
-                raise Failure(f"no title contains {given.only!r}")
-    except (Failure, OSError, ValueError, http.client.HTTPException) as error:
-        print(f"\n{error}", file=sys.stderr)
-        is_failed = True
-    print(pages.markdown(["what", OURS, "compared with", "ratio"], (pages.cells(each, True) for each in figures)))
-    if given.record and not is_failed:
-        pages.record(f"busy {given.kind}", {"command": command_of(given), "hardware": given.record, "figures": figures})
-    return 2 if is_failed else 0
+def measure(lab: Lab, given: argparse.Namespace) -> Iterator[pages.Figure]:
+    sized = [(program, given.instances) for program in programs_of(given)]
+    sized += [(Program(f"with {size:,}", given.binary), size) for size in given.beside]
+    with lab.apart():
+        yield from (rates if given.kind == "rates" else costs)(lab, sized, given)
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)
+    arguments = parse()
+    command = command_of(["load/busy.sh", arguments.kind], arguments, [f"--beside={size}" for size in arguments.beside])
+    sys.exit(publish(f"busy {arguments.kind}", command, arguments, measure))

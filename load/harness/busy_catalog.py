@@ -39,6 +39,10 @@ class Connection:
         self._http.request("PUT" if body else "GET", path, json.dumps(body) if body else None, self._headers)
         self._http.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
 
+    def close(self) -> None:
+        """The next request connects again."""
+        self._http.close()
+
     def receive(self) -> bytes:
         answer = self._http.getresponse()
         body = answer.read()
@@ -94,6 +98,9 @@ class Catalog:
             node = {"Node": {"Verb": "set", "Node": {"Node": node_of(first), "Address": socket.inet_ntoa(address_of(first))}}}
             own = slots[first : first + PER_NODE]
             self._write([node, *(self._instance("set", slot) for slot in own), *map(self._check, own)])
+
+    def reconnect(self) -> None:
+        self._writer.close()
 
     def id_of(self, slot: int) -> str:
         return f"{slot}-{self._releases[slot]}"

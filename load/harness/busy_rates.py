@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from functools import partial
 
 from busy_catalog import Catalog
 from busy_reader import Reader, health_path, host_path
@@ -23,30 +24,52 @@ DRAWS_AT_A_SERVER, DRAWS_AT_A_CLIENT = 20_000, 200
 @dataclass(frozen=True)
 class Load:
     agent: Server
+    catalog: Catalog
     services: Sequence[str]
     generate: Callable[[int], Sample]
+    # With caches, this asks for one service in the way of the load.
+    ask_cache: Callable[[Reader, str], None] | None = None
     is_deploy: bool = False
 
 
-def loads(lab: Lab, server: Server, client: Server, catalog: Catalog) -> dict[str, Load]:
+def loads(lab: Lab, server: Server, client: Server, catalog: Catalog, has_caches: bool) -> dict[str, Load]:
     chance, largest = random.Random(2), catalog.largest
 
     def dns(agent: Server, services: Sequence[str], is_deploy: bool = False) -> Load:
-        return Load(agent, services, DnsLoop(lab, agent, services, IN_FLIGHT_FOR_LARGEST if is_deploy else IN_FLIGHT), is_deploy)
+        loop = DnsLoop(lab, agent, services, IN_FLIGHT_FOR_LARGEST if is_deploy else IN_FLIGHT)
+        return Load(agent, catalog, services, loop, Reader.dns if has_caches else None, is_deploy)
 
     def health(agent: Server, services: Sequence[str]) -> Load:
-        return Load(agent, services, Wrk(lab, agent, [f"GET {health_path(name)}" for name in services], IN_FLIGHT))
+        wrk = Wrk(lab, agent, [f"GET {health_path(name, has_caches)}" for name in services], IN_FLIGHT)
+        return Load(agent, catalog, services, wrk, Reader.cached_health if has_caches else None)
 
     by_size, alike = (chance.choices(names, k=DRAWS_AT_A_SERVER) for names in (catalog.service_of, catalog.services))
-    hosts = [f"GET {host_path(largest, slot)}" for slot in catalog.slots[largest]]
+    # No cache is asked for a host: each filter would be an entry of its own, which every change of the service computes again.
+    hosts = Wrk(lab, server, [f"GET {host_path(largest, slot)}" for slot in catalog.slots[largest]], IN_FLIGHT_FOR_LARGEST)
     return {
-        "DNS queries": dns(server, by_size),
-        "health queries": health(server, alike),
         "DNS at a client agent": dns(client, by_size[:DRAWS_AT_A_CLIENT]),
         "health at a client agent": health(client, alike[:DRAWS_AT_A_CLIENT]),
-        "one host of the largest service, by filter": Load(server, [largest], Wrk(lab, server, hosts, IN_FLIGHT_FOR_LARGEST)),
+        "one host of the largest service, by filter": Load(server, catalog, [largest], hosts),
         "DNS for that service during its deploy": dns(server, [largest], is_deploy=True),
+        "DNS at the server": dns(server, by_size),
+        "health at the server": health(server, alike),
     }
+
+
+def fill_cache(load: Load) -> None:
+    if load.ask_cache:
+        reader = Reader(load.agent, load.catalog)
+        for service in set(load.services):
+            load.ask_cache(reader, service)
+
+
+def empty_cache(load: Load) -> None:
+    """Restarts the agent, because Consul would go on refreshing the entries while other loads are measured."""
+    if load.ask_cache:
+        load.agent.kill()
+        load.agent.start()
+        load.agent.until("answer again", lambda: load.agent.ask("GET", f"/v1/health/service/{load.catalog.smallest}?consistent"))
+        load.catalog.reconnect()
 
 
 def write_until(end: float, rates: Mapping[Callable[[int], int], float]) -> float:
@@ -75,10 +98,21 @@ def verify(load: Load, catalog: Catalog) -> None:
     for service, slot in {catalog.service_of[slot]: slot for slot in slots}.items():
         reader.health(service)
         reader.host(slot)
-        reader.dns(service)
+        if load.ask_cache:
+            # A cache may lag, but it must catch up.
+            load.agent.until(f"cache the last change of {service}", partial(is_current, load.ask_cache, reader, service))
+        elif isinstance(load.generate, DnsLoop):
+            reader.dns(service)
 
 
-def rate(load: Load, catalog: Catalog, seconds: int) -> float:
+def is_current(ask: Callable[[Reader, str], None], reader: Reader, service: str) -> bool:
+    """Fails if it is not."""
+    ask(reader, service)
+    return True
+
+
+def rate(load: Load, seconds: int) -> float:
+    catalog = load.catalog
     rates: dict[Callable[[int], int], float] = {catalog.flip_any: FLIPS_A_SECOND}
     if load.is_deploy:
         rates[catalog.deploy] = len(catalog.slots[catalog.largest]) / DEPLOY_SECONDS

@@ -15,8 +15,8 @@ CHECK = re.compile(rb'"CheckID":"service:([^"]+)","Name":"HTTP check","Status":"
 RECORD = re.compile(rb"\x00\x01\x00\x01\x00{5}\x04\x0a(...)", re.DOTALL)
 
 
-def health_path(service: str) -> str:
-    return f"/v1/health/service/{service}?passing"
+def health_path(service: str, is_cached: bool = False) -> str:
+    return f"/v1/health/service/{service}?passing{'&cached' if is_cached else ''}"
 
 
 def host_path(service: str, slot: int) -> str:
@@ -39,6 +39,9 @@ class Reader:
 
     def health(self, service: str) -> None:
         self._expect(self._http.ask(health_path(service)), self._catalog.passing(service))
+
+    def cached_health(self, service: str) -> None:
+        self._expect(self._http.ask(health_path(service, is_cached=True)), self._catalog.passing(service))
 
     def host(self, slot: int) -> None:
         service = self._catalog.service_of[slot]

@@ -13,6 +13,7 @@ from statistics import median
 import data
 from generators import Wrk
 from lab import HTTP_PORT, PATIENCE_SECONDS, Failure, Lab, Server, leader_first
+from meters import young_generation
 from rounds import Plan
 from speed import GETS, both
 from table import Goal, Row, compare, limit
@@ -20,11 +21,6 @@ from table import Goal, Row, compare, limit
 # An agent compacts its heap 10 to 15 s after its last garbage collection (IdleCompaction).
 COMPACTED_SECONDS = 17
 FEW_CONNECTIONS, MANY_CONNECTIONS = 200, 8200
-
-
-def young_generation(megabytes: int) -> dict[str, str]:
-    """The environment that lets so much be allocated between two garbage collections."""
-    return {"DOTNET_GCgen0size": f"{megabytes << 20:x}"}
 
 
 def allocation(lab: Lab, plan: Plan) -> Iterator[Row]:

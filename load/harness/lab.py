@@ -49,6 +49,8 @@ class Server:
 
     def start(self) -> None:
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(("CONSUL_", "ETCD_"))}
+        # Consul would ask its maker for updates.
+        inherited["CHECKPOINT_DISABLE"] = "1"
         with self.log.open("ab") as log:
             command = [*self.pinning, *self.command]
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env={**inherited, **self.environment}, process_group=0)
@@ -92,8 +94,12 @@ class Server:
         """User and system time of the process and its living children, to the nanosecond."""
         pid = self.process.pid
         children = map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
-        # This is the clock that clock_getcpuclockid(3) returns on Linux.
-        return sum(time.clock_gettime(~each << 3 | 2) for each in (pid, *children))
+        return sum(map(processor_clock, (pid, *children)))
+
+    def processor_seconds_with_scripts(self) -> float:
+        """User and system time of the process, and of the children that have ended. The kernel counts theirs in ticks."""
+        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
+        return processor_clock(self.process.pid) + sum(map(int, fields[13:15])) / os.sysconf("SC_CLK_TCK")
 
     def status(self, name: str) -> int:
         """A number of /proc/PID/status. Memory is in KB; RssAnon is the part that is not mapped from files."""
@@ -164,8 +170,9 @@ class Lab:
         return server
 
     def client(self, server: Server, config: Mapping[str, object] | None = None) -> Server:
-        """Starts a client agent of the server's release, and waits until it has joined."""
-        agent = self.agent(Path(server.command[0]), f"-retry-join={server.address}", "-retry-interval=1s", config=config)
+        """Starts a client agent with the server's release and environment, and waits until it has joined."""
+        flags = [f"-retry-join={server.address}", "-retry-interval=1s"]
+        agent = self.agent(Path(server.command[0]), *flags, config=config, environment=server.environment)
         agent.token = management_token(config)
         agent.until_writable()
         return agent
@@ -186,6 +193,7 @@ class Lab:
         """A new self-signed certificate, and its key. That is on P-256, as those of `tls cert create` are."""
         key, certificate = self.write(""), self.write("")
         request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=load -days 2"
+        request += " -addext subjectAltName=DNS:load"
         run([*request.split(), "-keyout", key, "-out", certificate])
         return certificate, key
 
@@ -194,12 +202,17 @@ class Lab:
         return {"ports": {"https": HTTPS_PORT}, "tls": {"https": {"cert_file": str(certificate), "key_file": str(key)}}}
 
 
+def processor_clock(pid: int) -> float:
+    """Reads the clock that clock_getcpuclockid(3) returns on Linux."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
 def acl_config(secret: str) -> dict[str, object]:
     return {"acl": {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": secret, "agent": secret}}}
 
 
 def management_token(config: Mapping[str, Any] | None) -> str:
-    return str(config["acl"]["tokens"]["initial_management"]) if config and "acl" in config else ""
+    return str(config["acl"]["tokens"]["agent"]) if config and "acl" in config else ""
 
 
 def create_token(server: Server, rules: str) -> str:

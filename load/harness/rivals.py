@@ -1,7 +1,6 @@
 """The programs that Praetor is compared with."""
 
 import getpass
-import json
 import uuid
 from pathlib import Path
 
@@ -12,6 +11,7 @@ COMMON_HEADERS = ("Date", "Content-Type", "Content-Length")
 NGINX_HEADERS = {"Server": "nginx", "Connection": "keep-alive"}
 # A longer text does not fit into nginx's `return`.
 MAX_RETURN_BYTES = 4000
+DNS_CACHE: dict[str, object] = {"dns_config": {"use_cache": True}}
 
 
 def bare_loop(lab: Lab, answer: Answer) -> Server:
@@ -23,7 +23,6 @@ def bare_loop(lab: Lab, answer: Answer) -> Server:
 
 def nginx(lab: Lab, answer: Answer) -> Server:
     """Starts nginx with one worker, also for TLS. It sends the body of the answer, under a head of the same length."""
-    address, (certificate, key) = lab.free_address(), lab.certificate()
     if len(answer.body) <= MAX_RETURN_BYTES:
         headers = fitted_headers(answer, NGINX_HEADERS)
         location, content = "/", f"return 200 '{answer.body.decode()}';"
@@ -32,6 +31,14 @@ def nginx(lab: Lab, answer: Answer) -> Server:
         headers = fitted_headers(answer, NGINX_HEADERS | {"Last-Modified": answer.headers["Date"]})
         location = "~ ^/"
         content = f"open_file_cache max=8; sendfile on; tcp_nopush on; etag off; max_ranges 0; alias {lab.write(answer.body)};"
+    added = " ".join(f"add_header {name} '{value}';" for name, value in headers.items())
+    return verified(start_nginx(lab, f"location {location} {{ {added} {content} }}", "ssl http2"), answer)
+
+
+def start_nginx(lab: Lab, locations: str, tls_options: str) -> Server:
+    """Does not wait for it."""
+    address = lab.free_address()
+    certificate, key = lab.certificate()
     config = f"""
         daemon off; user {getpass.getuser()}; pid nginx.pid;
         events {{ worker_connections 1024; }}
@@ -39,12 +46,12 @@ def nginx(lab: Lab, answer: Answer) -> Server:
             access_log off; server_tokens off; keepalive_requests 1000000000; default_type application/json;
             {" ".join(f"{kind}_temp_path .;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))}
             server {{
-                listen {address}:{HTTP_PORT}; listen {address}:{HTTPS_PORT} ssl http2;
+                listen {address}:{HTTP_PORT}; listen {address}:{HTTPS_PORT} {tls_options};
                 ssl_protocols TLSv1.3; ssl_certificate {certificate}; ssl_certificate_key {key};
-                location {location} {{ {" ".join(f"add_header {name} '{value}';" for name, value in headers.items())} {content} }}
+                {locations}
             }}
         }}"""
-    return verified(lab.start(address, [find_tool("nginx"), "-p", lab.folder, "-e", "stderr", "-c", lab.write(config)]), answer)
+    return lab.start(address, [find_tool("nginx"), "-p", lab.folder, "-e", "stderr", "-c", lab.write(config)])
 
 
 def fitted_headers(answer: Answer, own: dict[str, str]) -> dict[str, str]:
@@ -64,17 +71,15 @@ def verified(server: Server, answer: Answer) -> Server:
     return server
 
 
-def consul(lab: Lab, binary: Path = Path("consul"), client_of: Server | None = None) -> Server:
-    """Starts a lone server of Consul or a client agent, with ACLs and its default durability."""
-    address, secret = lab.free_address(), client_of.token if client_of else str(uuid.uuid4())
-    acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": secret, "agent": secret}}
-    config = lab.write(json.dumps({"acl": acl, "disable_update_check": True, "performance": {"raft_multiplier": 1}}), ".json")
-    flags = [f"-bind={address}", f"-client={address}", f"-data-dir={lab.folder / address}", f"-config-file={config}", "-log-level=warn"]
-    role = ["-node=client", f"-retry-join={client_of.address}"] if client_of else ["-server", "-bootstrap-expect=1"]
-    server = lab.start(address, [binary, "agent", *role, *flags], {"CHECKPOINT_DISABLE": "1"})
-    server.token = secret
-    server.until_writable()
-    return server
+def consul_config(secret: str) -> dict[str, object]:
+    """ACLs in the words of Consul 1.7, its timing for production, and stale reads of the catalog. Its durability is the default."""
+    acl = {"enabled": True, "default_policy": "deny", "enable_token_persistence": True, "tokens": {"master": secret, "agent": secret}}
+    return {"acl": acl, "disable_update_check": True, "performance": {"raft_multiplier": 1}, "discovery_max_stale": "1h"}
+
+
+def consul(lab: Lab) -> Server:
+    """Starts a lone server of the Consul in PATH."""
+    return lab.server(Path("consul"), consul_config(str(uuid.uuid4())) | DNS_CACHE)
 
 
 def etcd(lab: Lab) -> Server:

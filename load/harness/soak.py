@@ -25,8 +25,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import data
-from footprint import young_generation
 from lab import HTTP_PORT, HTTPS_PORT, PATIENCE_SECONDS, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab
+from meters import young_generation
 
 RULES = 'key_prefix "" { policy = "write" } service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
 STRETCHES = 6
