@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The built-in proxy beside HAProxy and nginx, in about three minutes: load/mesh.py BINARY [SECONDS [CONNECTIONS]]
+"""The built-in proxy beside HAProxy and nginx, in about four minutes.
 
 Each product runs as two sidecars with the same certificates: plain in and mutual TLS out, then mutual TLS in and plain out.
 Both share the last core. The client and the service, an nginx, share the first, so that the proxies are the limit.
@@ -8,6 +8,7 @@ With 0 CONNECTIONS to hold, it measures only HTTP under load, and needs no build
 Goals, against the better rival: 0.9 of its rate for HTTP and 0.85 for TCP, and at most 3 times its added latency.
 Goals for memory: 25 MB for a sidecar under 64 connections, and 30 KB for each TCP connection.
 """
+import argparse
 import contextlib
 import json
 import os
@@ -15,17 +16,29 @@ import pathlib
 import re
 import resource
 import socket
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
 import urllib.request
 
-if len(sys.argv) < 2:
-    sys.exit(__doc__)
-BINARY = os.path.abspath(sys.argv[1])
-SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
-HELD = int(sys.argv[3]) if len(sys.argv) > 3 else 8000
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().with_name("harness")))
+import comparing
+import rounds
+
+parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+parser.add_argument("binary", type=comparing.executable)
+parser.add_argument("seconds", type=int, nargs="?", default=5, help="of a round")
+parser.add_argument("connections", type=int, nargs="?", default=8000, help="to hold")
+parser.add_argument("--record", metavar="HARDWARE", help="write the figures of HTTP under load into load/figures.json and the pages")
+GIVEN = parser.parse_args()
+BINARY = str(GIVEN.binary)
+SECONDS = GIVEN.seconds
+HELD = GIVEN.connections
+ROUNDS = 3
+NAMES = [comparing.OURS, "HAProxy", "nginx"]
 LOAD = pathlib.Path(__file__).resolve().parent.parent / ".artifacts/bin/Praetor.Load/release/Praetor.Load"
 CLIENT_CORE, PROXY_CORE = min(os.sched_getaffinity(0)), max(os.sched_getaffinity(0))
 CONNECTIONS = 32
@@ -143,8 +156,28 @@ def memory(port, sidecars, count):
 
 
 def row(title, values, best, digits=0):
-    ratio = values[0] / max(best(values[1:]), 0.001)
+    ours = max(values[0], 0.001)
+    other = max(best(values[1:]), 0.001)
+    ratio = ours / other if best is max else other / ours
     print(f"| {title} | " + " | ".join(f"{value:,.{digits}f}" for value in values) + f" | {ratio:.2f} |", flush=True)
+
+
+def in_rounds(ports, sidecars):
+    """For each product by name, its rates and its costs."""
+    rates = {name: [] for name in NAMES}
+    costs = {name: [] for name in NAMES}
+    for name in rounds.alternating(NAMES, ROUNDS):
+        rate, cost = wrk(ports[NAMES.index(name)], sidecars[NAMES.index(name)])
+        rates[name].append(rate)
+        costs[name].append(cost)
+    return rates, costs
+
+
+def record(rates, costs, megabytes):
+    own = comparing.figure("memory of a sidecar, 64 connections", "MB", {name: [size] for name, size in zip(NAMES, megabytes)})
+    del own["ranges"]
+    figures = [comparing.figure("HTTP requests", "/s", rates), comparing.figure("CPU for a request", comparing.MICROSECONDS, costs), own]
+    comparing.record("mesh", f"load/mesh.py out/praetor {SECONDS} {HELD}", GIVEN.record, GIVEN.binary, figures)
 
 
 def compare(mode):
@@ -155,7 +188,8 @@ def compare(mode):
             sidecars.append(product(stack, mode, ports[-1], free_port()))
             http(ports[-1], "/")
             wrk(ports[-1], [], seconds=2)
-        rates, costs = zip(*map(wrk, ports, sidecars))
+        samples = in_rounds(ports, sidecars)
+        rates, costs = ([statistics.median(own) for own in kind.values()] for kind in samples)
         row(f"{mode}: requests/s", rates, max)
         row(f"{mode}: CPU for a request, us", costs, min)
         if mode == "tcp":
@@ -163,7 +197,10 @@ def compare(mode):
             row("tcp: MB/s", speeds, max)
             row("tcp: CPU for a MB, us", costs, min)
         else:
-            row("http: own MB of a sidecar under 64 connections", list(map(loaded_memory, ports, sidecars)), min, 1)
+            megabytes = list(map(loaded_memory, ports, sidecars))
+            row("http: own MB of a sidecar under 64 connections", megabytes, min, 1)
+            if GIVEN.record:
+                record(*samples, megabytes)
         if not HELD:
             return
         half = min(rates) / 2
@@ -191,7 +228,7 @@ with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as running:
     write("root.pem", json.loads(http(AGENT, "/v1/agent/connect/ca/roots"))["Roots"][0]["RootCert"])
     write("megabyte", "x" * 1_000_000)
     run_nginx(running, CLIENT_CORE, "service", f"http {{ server {{ listen 127.0.0.1:{SERVICE}; location / {{ return 200 {'x' * 128}; }} location /megabyte {{ root .; sendfile on; }} }} }}")
-    print("| two hops | Praetor | HAProxy | nginx | Praetor / the better one |\n|---|---|---|---|---|")
+    print("| two hops | Praetor | HAProxy | nginx | ratio to the better one |\n|---|---|---|---|---|")
     if HELD:
         compare("tcp")
     compare("http")
