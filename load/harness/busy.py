@@ -29,9 +29,7 @@ CHART_HEAP = {"DOTNET_GCHeapHardLimit": "30000000"}
 CACHED = ", with caches"
 
 
-def filled(
-    lab: Lab, program: Program, sizes: Sequence[int], environment: Mapping[str, str] | None = None
-) -> tuple[Server, Catalog]:
+def filled(lab: Lab, program: Program, sizes: Sequence[int], environment: Mapping[str, str] | None = None) -> tuple[Server, Catalog]:
     began = time.monotonic()
     server = lab.server(program.binary, program.config, environment)
     catalog = Catalog(server, sizes)
@@ -66,7 +64,7 @@ def rates(lab: Lab, sized: Sequence[tuple[Program, int]], given: argparse.Namesp
                 busy_rates.empty_cache(own[what])
 
 
-def cases(lab: Lab, program: Program, instances: int) -> dict[str, Round]:
+def cost_rounds(lab: Lab, program: Program, instances: int) -> dict[str, Round]:
     # DNS over many services has a server of its own, with 600 services of 60 instances. A larger catalog would not fit its heap.
     many = 600 * min(instances, INSTANCES) // INSTANCES
 
@@ -81,7 +79,7 @@ def cases(lab: Lab, program: Program, instances: int) -> dict[str, Round]:
 
 
 def costs(lab: Lab, sized: Sequence[tuple[Program, int]], given: argparse.Namespace) -> Iterator[pages.Figure]:
-    every = {program.name: cases(lab, program, size) for program, size in sized}
+    every = {program.name: cost_rounds(lab, program, size) for program, size in sized}
     for what in (what for what in every[OURS] if given.only in what):
         rounds = {name: own[what] for name, own in every.items()}
         yield figure(what, MICROSECONDS, compared(what, rounds, given.rounds, given.seconds, max(1, given.seconds // 2)))

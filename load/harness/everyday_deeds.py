@@ -20,12 +20,12 @@ TEN_KEYS = [{"KV": {"Verb": "set", "Key": f"t/@N/{number}", "Value": text_of(268
 RESOLVER = {"Kind": "service-resolver", "Name": "s@K", "ConnectTimeout": "@Nus"}
 
 READS: dict[str, Deed] = {
-    "a key is read": Request("GET", "kv/app1/k@K", '"Value":"'),
-    "a key on a new connection": Request("GET", "kv/app1/k@K", '"Value":"', is_closing=True),
-    "a key on a new TLS connection": Request("GET", "kv/app1/k@K", '"Value":"', is_closing=True, is_https=True),
+    "a key is read": Request("GET", "kv/apps/app1/k@K", '"Value":"'),
+    "a key on a new connection": Request("GET", "kv/apps/app1/k@K", '"Value":"', is_closing=True),
+    "a key on a new TLS connection": Request("GET", "kv/apps/app1/k@K", '"Value":"', is_closing=True, is_https=True),
     "a key of 100 KB is read": Request("GET", "kv/large", '"Value":"'),
-    "a folder of 50 keys is read": Request("GET", "kv/app@K/?recurse", '/k49"'),
-    "the names of 100 folders": Request("GET", "kv/?keys&separator=/", '"app99/"'),
+    "a folder of 50 keys is read": Request("GET", "kv/apps/app@K/?recurse", '/k49"'),
+    "the names of 100 folders": Request("GET", "kv/apps/?keys&separator=/", '"apps/app99/"'),
     "the checks of a node": Request("GET", "health/node/h@K", '"passing"'),
     "the critical checks": Request("GET", "health/state/critical", "[]"),
     "the list of nodes": Request("GET", "catalog/nodes", '"h19"'),

@@ -64,7 +64,8 @@ class Pair:
             data.transact(self.server, operations)
 
     def _fill_keys(self) -> None:
-        data.put_keys(self.server, (f"app{app}/k{key}" for app in range(APPS) for key in range(KEYS_OF_AN_APP)), text_of(200))
+        """The keys have a folder of their own. A list of the root would begin a view to which every later write is sent."""
+        data.put_keys(self.server, (f"apps/app{app}/k{key}" for app in range(APPS) for key in range(KEYS_OF_AN_APP)), text_of(200))
         self.server.ask("PUT", "/v1/kv/large", text_of(100_000))
 
 

@@ -73,7 +73,7 @@ class KvGet:
         end = time.monotonic() + seconds
         runs = 0
         while runs == 0 or time.monotonic() < end:
-            output = run([pair.binary, "kv", "get", *flags, f"-token={pair.token}", "app1/k1"])
+            output = run([pair.binary, "kv", "get", *flags, f"-token={pair.token}", "apps/app1/k1"])
             if output.strip() != text_of(200):
                 raise Failure(f"kv get printed {output[:200]!r}")
             runs += 1
