@@ -1,4 +1,4 @@
-"""load/budgets.json: for each kind of request its budget of instructions, and the counts of some runs of the last release."""
+"""load/budgets.json: for each kind of request its budget of instructions or bytes, and the counts of some runs of the last release."""
 
 import json
 from dataclasses import asdict, dataclass

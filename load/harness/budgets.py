@@ -1,7 +1,8 @@
 """Counts the instructions of single requests with ACLs, and compares them with load/budgets.json.
 
+The group `bytes` counts what some everyday deeds allocate, without valgrind.
 Each request finds the processes at rest, so that no count depends on how work falls into batches. The exit code is 1 if a count is above
-its budget, and 2 if something could not be measured. Needs valgrind, binutils and a C compiler.
+its budget, and 2 if something could not be measured. Needs valgrind, binutils, a C compiler, wrk and nginx.
 Goals: 9,000 instructions for a key under load, and 33,000 over HTTPS.
 """
 
@@ -22,12 +23,18 @@ from pathlib import Path
 
 import busy_costs
 import data
+import everyday_deeds
 import rivals
 from budget_file import Budget, read_budgets, write_budgets
 from busy_catalog import MIN_INSTANCES, Catalog, skewed
 from callgrind import counted, instructions_of_one, profiles_of
+from comparing import Program
+from everyday_checks import Target
+from everyday_pair import TURNS, Pair, use_openssl_defaults
+from everyday_requests import KvGet
 from generators import dns_question
 from lab import HTTP_PORT, PATIENCE_SECONDS, Answer, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab, run
+from meters import NO_COLLECTIONS
 from speed import HEALTH
 
 REQUESTS = 400
@@ -165,9 +172,20 @@ def changes(lab: Lab, binary: Path, instances: int) -> tuple[dict[str, Server], 
     return {"server": server}, ways
 
 
+def allocations(binary: Path, core: int) -> dict[str, tuple[int, str]]:
+    """Keeps to one core, so that it does not disturb the group on the other."""
+    os.sched_setaffinity(0, {core})
+    use_openssl_defaults()
+    with open_lab(choose_network()) as lab:
+        pair = Pair(lab, Program("ours", binary), TURNS, NO_COLLECTIONS)
+        deeds = everyday_deeds.deeds(Target(lab))
+        chosen = {what: deed for what, deed in deeds.items() if what in everyday_deeds.WITH_BUDGETS and not isinstance(deed, KvGet)}
+        return {f"{what}: bytes": (round(everyday_deeds.bytes_of(deed, pair)), "") for what, deed in chosen.items()}
+
+
 AT_REST = {group.__name__: group for group in (agents, cluster, sidecars)}
 # For each group its core: the first or the last. The groups of one core run in turn.
-GROUPS = {"agents": 0, "cluster": -1, "sidecars": -1, "changes": -1}
+GROUPS = {"agents": 0, "bytes": 0, "cluster": -1, "sidecars": -1, "changes": -1}
 
 
 def run_last(servers: Sequence[Server], core: int) -> None:
@@ -187,6 +205,8 @@ def measure(group: str, binary: Path, profiles: Path | None, instances: int) -> 
     """Returns counts, each with a remark. Needs a process of its own, because it cannot take back its priority."""
     counts: dict[str, tuple[int, str]] = {}
     cores = sorted(os.sched_getaffinity(0))
+    if group == "bytes":
+        return allocations(binary, cores[GROUPS[group]])
     with open_lab(choose_network()) as lab:
         servers, ways = AT_REST[group](lab, binary) if group in AT_REST else changes(lab, binary, instances)
         profiles_of(lab, list(servers.values()), lambda: time.sleep(3))
