@@ -12,7 +12,8 @@ from lab import HTTPS_PORT, Lab, create_token
 PER_NODE = 20
 # A deed goes through so many keys, nodes or services in turn.
 TURNS = 20
-APPS, KEYS_OF_AN_APP = 100, 50
+APPS = 100
+KEYS_OF_AN_APP = 50
 RULES = " ".join(f'{kind}_prefix "" {{ policy = "write" }}' for kind in ("key", "node", "service", "session", "query", "agent"))
 NODE_ADDRESS = "127.9.9.9"
 

@@ -17,7 +17,8 @@ FIGURES = TOP / "load/figures.json"
 PAGES = ["README.md", "api/Manual/performance.md", "api/Guides/sizing.md", "load/README.md", "bench/README.md"]
 BLOCK = re.compile(r"^(<!-- (figures|headline): ([^\n]+) -->\n).*?^(?=<!-- end -->)", re.DOTALL | re.MULTILINE)
 # These two stand for the figures with the middle and the lowest ratio of a table.
-MEDIAN, WORST = "the median deed", "the worst deed"
+MEDIAN = "the median deed"
+WORST = "the worst deed"
 # For each headline its tables, and for each of them the rows: their titles there, and in the headline.
 HEADLINES = {
     "everyday": {
