@@ -94,7 +94,7 @@ def parse() -> argparse.Namespace:
     given = parser.parse_args()
     if given.instances < MIN_INSTANCES or given.rate < 500 or given.rounds < 1 or given.seconds < 10:
         parser.error(f"for a snapshot in each round, a run needs {MIN_INSTANCES} instances, 500 requests a second and a round of 10 s")
-    require_defaults(parser, given, ["instances", "rate", "rounds", "seconds"])
+    require_defaults(parser, given, ["instances", "rounds", "seconds"])
     if not LOAD_PROGRAM.exists():
         parser.error("run `dotnet build load -c Release` first")
     return given
@@ -102,4 +102,5 @@ def parse() -> argparse.Namespace:
 
 if __name__ == "__main__":
     arguments = parse()
-    sys.exit(publish("mixed", command_of(["load/mixed.sh"], arguments), arguments, measure))
+    command = command_of(["load/mixed.sh"], arguments, [f"--rate={arguments.rate}"])
+    sys.exit(publish("mixed", command, arguments, measure))
