@@ -20,6 +20,9 @@ namespace Praetor.Api.Http;
 /// </summary>
 public sealed partial class ApiRequest
 {
+    /// <summary>The most memory that a body takes before it has arrived: an announced length is only a promise.</summary>
+    internal const int MaxFirstBodyBytes = 64 * 1024;
+
     private const int KeptTailBytes = 4096;
 
     /// <summary>The time of <see cref="LimitTransfer"/>.</summary>
@@ -31,6 +34,7 @@ public sealed partial class ApiRequest
     private int _tailLength;
     private string? _path;
     private byte[]? _readBody;
+    private PooledBuffer? _heldBody;
     private string? _tailText;
     private IReadState? _state;
 
@@ -218,16 +222,29 @@ public sealed partial class ApiRequest
     /// <summary>Null unless a part of this process has sent the request.</summary>
     internal OwnCall? Own => (_exchange as ForwardedCall)?.Own;
 
-    /// <summary>The body after it was read, to pass the request on; empty before.</summary>
-    internal ReadOnlyMemory<byte> AlreadyRead => _readBody;
+    /// <summary>The body after it was read, to pass the request on; empty before. Valid until the request ends.</summary>
+    internal ReadOnlyMemory<byte> AlreadyRead => _heldBody?.Memory ?? _readBody;
+
+    /// <summary>Reads the whole body for <see cref="AlreadyRead"/>, into pooled memory. False if it is longer than the limit.</summary>
+    internal async ValueTask<bool> HoldBodyAsync(int limitBytes)
+    {
+        const int LeastBytes = 256;
+        if (ContentLength > limitBytes || AlreadyRead.Length > limitBytes)
+            return false;
+        if (_readBody is not null || _heldBody is not null)
+            return true;
+        _heldBody = new PooledBuffer((int)Math.Clamp(ContentLength ?? 0, LeastBytes, MaxFirstBodyBytes));
+        return await ReadBodyAsync(_heldBody, limitBytes).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Reads the whole body; null if it is longer than <paramref name="limitBytes"/>. Empty without a body. A second call returns the same bytes.
     /// </summary>
     public async ValueTask<byte[]?> ReadBodyAsync(int limitBytes)
     {
-        if (ContentLength > limitBytes || _readBody?.Length > limitBytes)
+        if (ContentLength > limitBytes || AlreadyRead.Length > limitBytes)
             return null;
+        _readBody ??= _heldBody?.Span.ToArray();
         if (_readBody is not null)
             return _readBody;
         PipeReader reader = BodyReader;
@@ -355,6 +372,8 @@ public sealed partial class ApiRequest
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
         (_exchange, _output, _readBody, _state, _target) = (null!, null, null, null, default);
+        _heldBody?.Release();
+        _heldBody = null;
         Caller = Caller.None;
         Query.Clear();
         ReleaseBuffers();

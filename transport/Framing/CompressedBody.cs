@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using K4os.Compression.LZ4;
+using Praetor.Core;
 
 namespace Praetor.Transport.Framing;
 
@@ -96,26 +97,29 @@ public static class CompressedBody
     /// <summary>Decompressed length according to the body itself; -1 if the body is too short to contain one.</summary>
     public static int ClaimedBytes(ReadOnlySpan<byte> compressed) => compressed.Length < LengthBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(compressed);
 
-    /// <summary>Decompresses into a new array. Returns null if the body is malformed or longer than allowed.</summary>
-    public static byte[]? TryDecompress(in ReadOnlySequence<byte> compressed, int maxBodyBytes)
+    /// <inheritdoc cref="TryDecompress(ReadOnlySpan{byte}, int, bool)"/>
+    public static byte[]? TryDecompress(in ReadOnlySequence<byte> compressed, int maxBodyBytes, bool rents = false)
     {
         if (compressed.IsSingleSegment)
-            return TryDecompress(compressed.FirstSpan, maxBodyBytes);
+            return TryDecompress(compressed.FirstSpan, maxBodyBytes, rents);
         byte[] gathered = ArrayPool<byte>.Shared.Rent((int)compressed.Length);
         compressed.CopyTo(gathered);
-        byte[]? body = TryDecompress(gathered.AsSpan(0, (int)compressed.Length), maxBodyBytes);
+        byte[]? body = TryDecompress(gathered.AsSpan(0, (int)compressed.Length), maxBodyBytes, rents);
         ArrayPool<byte>.Shared.Return(gathered);
         return body;
     }
 
-    /// <summary>Decompresses into a new array. Returns null if the body is malformed or longer than allowed.</summary>
-    public static byte[]? TryDecompress(ReadOnlySpan<byte> compressed, int maxBodyBytes)
+    /// <summary>
+    /// Decompresses into a new array, or with <paramref name="rents"/> into the beginning of one from <see cref="SpareArrays"/>.
+    /// Returns null if the body is malformed or longer than allowed.
+    /// </summary>
+    public static byte[]? TryDecompress(ReadOnlySpan<byte> compressed, int maxBodyBytes, bool rents = false)
     {
         int bodyBytes = ClaimedBytes(compressed);
         // Reject a length that the format cannot reach from this input before allocating memory for it.
         if (bodyBytes < 0 || bodyBytes > maxBodyBytes || bodyBytes > (long)compressed.Length * MaxRatio)
             return null;
-        byte[] body = GC.AllocateUninitializedArray<byte>(bodyBytes);
+        byte[] body = rents ? SpareArrays.Rent(bodyBytes) : GC.AllocateUninitializedArray<byte>(bodyBytes);
         int read = LengthBytes;
         for (int at = 0; at < bodyBytes; at += BlockBytes)
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -88,8 +89,20 @@ internal sealed class FrameInput(Stream stream, KeptMemory? kept = null)
 
     /// <summary>Returns a copy of the current body, decompressed if necessary.</summary>
     /// <exception cref="RpcDropException">It does not decompress within the limit.</exception>
-    public byte[] Copy(int maxBytes) => !IsCompressed ? _body.ToArray()
-        : CompressedBody.TryDecompress(_body, maxBytes) ?? throw new RpcDropException(RpcDrop.MalformedBody, "a body does not decompress");
+    /// <param name="maxBytes">The limit.</param>
+    /// <param name="rents">True for an array from <see cref="SpareArrays"/>, of which the body takes <see cref="BodyBytes"/>.</param>
+    public byte[] Copy(int maxBytes, bool rents = false)
+    {
+        if (IsCompressed)
+        {
+            return CompressedBody.TryDecompress(_body, maxBytes, rents)
+                ?? throw new RpcDropException(RpcDrop.MalformedBody, "a body does not decompress");
+        }
+
+        byte[] copy = rents ? SpareArrays.Rent(BodyBytes) : GC.AllocateUninitializedArray<byte>(BodyBytes);
+        _body.CopyTo(copy);
+        return copy;
+    }
 
     /// <summary>As <see cref="Copy"/>, but valid only until the next frame, and mostly without a copy.</summary>
     public ReadOnlySpan<byte> Borrow(int maxBytes) => !IsCompressed && _body.IsSingleSegment ? _body.FirstSpan : Copy(maxBytes);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
@@ -9,6 +10,12 @@ namespace Praetor.Transport.Rpc;
 internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee, FrameSender sender, ByteBudget held,
     RpcOptions options, Drops<RpcDrop> drops, ILogger log)
 {
+    /// <summary>Shorter requests get an array of their own: many of them wait for minutes, and the collector frees them cheaply.</summary>
+    private const int LeastLentBytes = 16 * 1024;
+
+    /// <summary>So do longer ones. The pool rounds up to a power of two, which the caller's budget does not count.</summary>
+    private const int MostLentBytes = 1024 * 1024;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, RunningCall> _running = [];
     private bool _hasLoggedRefusal;
@@ -56,7 +63,10 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
                     throw input.Unexpected();
             }
 
-            Duties.OfProcess.Track("RPC call", AnswerAsync(header.Method, header.StreamId, input.Copy(bytes), call.Parts, call.Token));
+            bool isLent = bytes is >= LeastLentBytes and <= MostLentBytes && CallerRights.IsRequestLent((ServerMethod)header.Method);
+            byte[] request = input.Copy(bytes, rents: isLent);
+            Task answered = AnswerAsync(header.Method, header.StreamId, request.AsMemory(0, bytes), call.Parts, call.Token);
+            Duties.OfProcess.Track("RPC call", isLent ? ReturnAfterAsync(answered, request) : answered);
         }
         catch (RpcDropException)
         {
@@ -109,7 +119,15 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         }
     }
 
-    private async Task AnswerAsync(byte method, uint streamId, byte[] request, OpenCall? parts, CancellationToken cancellation)
+    /// <summary>Returns a request to the pool once its handler has ended and its answer is copied, not when the caller cancels.</summary>
+    private static async Task ReturnAfterAsync(Task answered, byte[] request)
+    {
+        await answered.ConfigureAwait(false);
+        SpareArrays.Return(request);
+    }
+
+    private async Task AnswerAsync(
+        byte method, uint streamId, ReadOnlyMemory<byte> request, OpenCall? parts, CancellationToken cancellation)
     {
         (FrameType Type, byte Code, ReadOnlyMemory<byte> Body) answer;
         try

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Praetor.Api.Http.Fairness;
@@ -14,6 +13,7 @@ namespace Praetor.Api.Http.Forwarding;
 
 /// <summary>
 /// Sends an encoded request and returns the encoded answer: request, whether it may be repeated, how long the server may wait for a change.
+/// The request is valid until the result completes.
 /// </summary>
 internal delegate ValueTask<ReadOnlyMemory<byte>> ForwardedAsk(ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken cancellation);
 
@@ -62,8 +62,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         }
 
         // No read has a use for a body, and the server would hold it for as long as the read waits.
-        byte[]? body = request.Method is "GET" or "HEAD" ? [] : await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
-        if (body is null)
+        if (request.Method is not ("GET" or "HEAD") && !await request.HoldBodyAsync(MaxBodyBytes).ConfigureAwait(false))
         {
             await request.RespondErrorAsync(413, $"Request body too large, max size: {MaxBodyBytes} bytes.").ConfigureAwait(false);
             return;
@@ -111,11 +110,16 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         TimeSpan wait = WaitOf(request);
         if (wait > TimeSpan.Zero && !isForeign && Here is null && IsValidWait(request))
             return _waits.AskAsync(request, wait);
-        ReadOnlySpan<byte> body = request.AlreadyRead.Span;
-        var encoded = new ArrayBufferWriter<byte>(512 + body.Length);
+        return CallAloneAsync(request, wait);
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> CallAloneAsync(ApiRequest request, TimeSpan wait)
+    {
+        ReadOnlyMemory<byte> body = request.AlreadyRead;
+        using var encoded = new PooledBuffer(512 + body.Length);
         ForwardedCodec.Write(
-            encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body);
-        return ask(encoded.WrittenMemory, request.MayRepeat, LongestWait(wait), request.Aborted);
+            encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);
+        return await ask(encoded.Memory, request.MayRepeat, LongestWait(wait), request.Aborted).ConfigureAwait(false);
     }
 
     /// <summary>False for a request that the server answers or refuses at once.</summary>

@@ -11,9 +11,6 @@ internal static class KvPut
     /// <summary>Chunked bodies have no announced length to check against the configured limit.</summary>
     private const long MaxChunkedBytes = CommandEncoding.MaxBytes;
 
-    /// <summary>Memory taken before anything has arrived: an announced length is only a promise.</summary>
-    private const long MaxFirstBytes = 64 * 1024;
-
     public static ValueTask AnswerAsync(ApiRequest request)
     {
         if (request.TailBytes.IsEmpty)
@@ -30,7 +27,7 @@ internal static class KvPut
         long limit = request.Options.KvMaxValueSizeBytes;
         if (request.ContentLength > limit)
             return request.RespondErrorAsync(413, TooLargeText(request.ContentLength.Value, limit));
-        int capacity = (int)Math.Min(request.ContentLength ?? 0, MaxFirstBytes);
+        int capacity = (int)Math.Min(request.ContentLength ?? 0, ApiRequest.MaxFirstBodyBytes);
         if (hasParameters && LockOf(query) is (var acquires, { } session))
         {
             var fields = new LockFields(request.TailBytes, flags, session);

@@ -80,4 +80,8 @@ public static class CallerRights
         ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl => 128 * 1024,
         _ => 1024 * 1024,
     };
+
+    /// <summary>True if the request of a method is valid only until its handler has answered. These methods carry large values.</summary>
+    public static bool IsRequestLent(ServerMethod method) =>
+        method is ServerMethod.Http or ServerMethod.Propose or ServerMethod.ProposeTraced;
 }

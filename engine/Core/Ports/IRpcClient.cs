@@ -185,7 +185,7 @@ public interface IRpcClient
 
     /// <summary>
     /// Sends a request and returns the answer. The timeout does not end the call while a long request or answer still moves on its
-    /// connection.
+    /// connection. The request is only used until the result completes.
     /// </summary>
     /// <exception cref="ServerCallException">No answer arrived.</exception>
     /// <exception cref="ServerErrorException">The server answered with an error.</exception>
@@ -228,8 +228,8 @@ public interface IRpcHandler
 
     /// <summary>
     /// Answers a call. Several run at the same time. It starts on the connection's reading loop, so long computations must move to another
-    /// thread. The handler may keep the request, and must not change the answer afterwards. The caller receives an exception as
-    /// <see cref="ServerErrorException"/>.
+    /// thread. The handler must not change the answer afterwards. The caller receives an exception as <see cref="ServerErrorException"/>.
+    /// The handler may keep the request, except that of a method which <see cref="CallerRights.IsRequestLent"/>.
     /// </summary>
     ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation);
 

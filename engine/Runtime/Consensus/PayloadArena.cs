@@ -16,7 +16,12 @@ internal sealed class PayloadArena
     public ReadOnlyMemory<byte> Copy(ReadOnlySpan<byte> payload)
     {
         if (payload.Length > ChunkBytes / 4)
-            return payload.ToArray();
+        {
+            byte[] own = GC.AllocateUninitializedArray<byte>(payload.Length);
+            payload.CopyTo(own);
+            return own;
+        }
+
         if (payload.Length > _chunk.Length - _used)
         {
             _chunk = GC.AllocateUninitializedArray<byte>(ChunkBytes);

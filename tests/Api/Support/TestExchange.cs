@@ -21,7 +21,7 @@ internal sealed class TestExchange(string method, string target, Stream output) 
 
     public long? ContentLength { get; init; }
 
-    public PipeReader Body { get; } = new WholeBody(default);
+    public PipeReader Body { get; init; } = new WholeBody(default);
 
     public IPEndPoint? Client { get; init; }
 
