@@ -60,7 +60,8 @@ public static partial class HandleReserve
     /// <summary>Number of handles that connections may use: three quarters of the limit, or all but 1,024 if that is more.</summary>
     internal static long BoundOf(long limit) => limit - Math.Min(limit / 4, 1024);
 
-    private static long LimitOfProcess() =>
+    /// <summary>Returns the soft limit as it is now; <see cref="int.MaxValue"/> where the system does not tell, or sets none.</summary>
+    public static long LimitOfProcess() =>
         OperatingSystem.IsLinux() && GetLimit(LinuxOpenFiles, out Limit limit) == 0 && limit.Current <= int.MaxValue ? (long)limit.Current : int.MaxValue;
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]

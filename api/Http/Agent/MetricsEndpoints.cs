@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.IO.Pipelines;
-using System.Text;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Runtime.Telemetry;
@@ -23,7 +22,9 @@ internal sealed class MetricsEndpoints(MetricStore store)
             return request.RespondEmptyAsync();
         }
 
-        return request.SendAsync(200, PrometheusType, Encoding.UTF8.GetBytes(PrometheusText.Write(store)));
+        request.Rendering.Clear();
+        PrometheusText.Write(store, request.Rendering);
+        return request.SendAsync(200, PrometheusType, request.Rendering.Memory);
     }
 
     /// <summary>The last hour for the charts of the web UI (ui 2.2): one value for each interval, the newest last.</summary>
@@ -153,72 +154,4 @@ internal static class MetricsJson
 
         json.EndObject();
     }
-}
-
-/// <summary>Metrics since the start in Prometheus' text form 0.0.4 (config 8).</summary>
-internal static class PrometheusText
-{
-    private static readonly double[] s_quantiles = [0.5, 0.9, 0.99];
-
-    public static string Write(MetricStore store)
-    {
-        var text = new StringBuilder(16 * 1024);
-        IReadOnlyList<MetricSeries> measured = store.Accumulated();
-        foreach (IGrouping<string, MetricSeries> family in measured.Concat(store.Silent(measured)).GroupBy(series => NameOf(store.NameOf(series))).OrderBy(static family => family.Key, StringComparer.Ordinal))
-        {
-            string name = family.Key;
-            text.Append("# HELP ").Append(name).Append(' ').Append(name).Append('\n');
-            text.Append("# TYPE ").Append(name).Append(' ').Append(family.First().Kind switch { MetricKind.Gauge => "gauge", MetricKind.Counter => "counter", _ => "summary" }).Append('\n');
-            foreach (MetricSeries series in family)
-                WriteSeries(text, name, series);
-        }
-
-        ProcessText.Write(text);
-        return text.ToString();
-    }
-
-    private static void WriteSeries(StringBuilder text, string name, MetricSeries series)
-    {
-        (long count, double sum) = series.Total;
-        if (series.Kind != MetricKind.Sample)
-        {
-            WriteLine(text, name, series, quantile: null, series.Kind == MetricKind.Gauge && count == 0 ? double.NaN : sum);
-            return;
-        }
-
-        foreach (double quantile in s_quantiles)
-            WriteLine(text, name, series, quantile, series.Quantile(quantile));
-        WriteLine(text, name + "_sum", series, quantile: null, sum);
-        WriteLine(text, name + "_count", series, quantile: null, count);
-    }
-
-    private static void WriteLine(StringBuilder text, string name, MetricSeries series, double? quantile, double value)
-    {
-        text.Append(name);
-        if (series.Labels.Count > 0 || quantile is not null)
-        {
-            text.Append('{');
-            string separator = "";
-            foreach ((string label, string content) in series.Labels)
-            {
-                text.Append(separator).Append(NameOf(label)).Append("=\"").Append(Escape(content)).Append('"');
-                separator = ",";
-            }
-
-            if (quantile is { } share)
-                text.Append(separator).Append("quantile=\"").Append(share.ToString(CultureInfo.InvariantCulture)).Append('"');
-            text.Append('}');
-        }
-
-        text.Append(' ').Append(double.IsNaN(value) ? "NaN" : value.ToString("R", CultureInfo.InvariantCulture)).Append('\n');
-    }
-
-    /// <summary>Every other character becomes '_'.</summary>
-    private static string NameOf(string name) => string.Create(name.Length, name, static (to, from) =>
-    {
-        for (int i = 0; i < from.Length; i++)
-            to[i] = char.IsAsciiLetterOrDigit(from[i]) || from[i] is '_' or ':' ? from[i] : '_';
-    });
-
-    private static string Escape(string content) => content.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
 }

@@ -1,40 +1,35 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text;
+using Praetor.Runtime.Telemetry;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Agent;
 
 /// <summary>Metrics of the process, under the names that all Prometheus client libraries use. Read from the system for each answer.</summary>
 internal static class ProcessText
 {
-    private const string Handles = "/proc/self/fd";
-    private const string Limits = "/proc/self/limits";
-    private const string HandleLimit = "Max open files";
+    private static readonly Lazy<double> s_startSeconds = new(ReadStartSeconds, LazyThreadSafetyMode.PublicationOnly);
 
     /// <summary>Adds it to an answer.</summary>
-    public static void Write(StringBuilder text)
+    public static void Write(PooledBuffer text)
     {
-        using var process = Process.GetCurrentProcess();
-        Write(text, "process_cpu_seconds_total", "counter", process.TotalProcessorTime.TotalSeconds);
-        if (OperatingSystem.IsLinux() && MaxHandles() is { } max)
-            Write(text, "process_max_fds", "gauge", max);
-        if (OperatingSystem.IsLinux() && Directory.Exists(Handles))
-            Write(text, "process_open_fds", "gauge", Directory.EnumerateFileSystemEntries(Handles).Count());
-        Write(text, "process_resident_memory_bytes", "gauge", process.WorkingSet64);
-        Write(text, "process_start_time_seconds", "gauge", (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
-        Write(text, "process_time_seconds", "gauge", TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0);
-        Write(text, "process_virtual_memory_bytes", "gauge", process.VirtualMemorySize64);
+        (long residentBytes, long virtualBytes) = ProcessUsage.MemoryBytes();
+        PrometheusText.WriteSingle(text, "process_cpu_seconds_total", MetricKind.Counter, Environment.CpuUsage.TotalTime.TotalSeconds);
+        if (HandleReserve.LimitOfProcess() is < int.MaxValue and var max)
+            WriteGauge(text, "process_max_fds", max);
+        if (ProcessUsage.OpenHandles() is { } open)
+            WriteGauge(text, "process_open_fds", open);
+        WriteGauge(text, "process_resident_memory_bytes", residentBytes);
+        WriteGauge(text, "process_start_time_seconds", s_startSeconds.Value);
+        WriteGauge(text, "process_time_seconds", TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0);
+        WriteGauge(text, "process_virtual_memory_bytes", virtualBytes);
     }
 
-    private static void Write(StringBuilder text, string name, string type, double value) => text.Append(CultureInfo.InvariantCulture,
-        $"# HELP {name} {name}\n# TYPE {name} {type}\n{name} {value:R}\n");
+    private static void WriteGauge(PooledBuffer text, string name, double value) =>
+        PrometheusText.WriteSingle(text, name, MetricKind.Gauge, value);
 
-    /// <summary>The soft limit; null where the system does not tell, or sets none.</summary>
-    private static long? MaxHandles()
+    private static double ReadStartSeconds()
     {
-        if (!File.Exists(Limits) || File.ReadLines(Limits).FirstOrDefault(static line => line.StartsWith(HandleLimit, StringComparison.Ordinal)) is not { } limit)
-            return null;
-        string soft = limit[HandleLimit.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-        return long.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out long handles) ? handles : null;
+        using var process = Process.GetCurrentProcess();
+        return (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds;
     }
 }

@@ -50,9 +50,13 @@ public sealed class MetricStore : IDisposable
     private readonly MeterListener _listener = new();
     private readonly Lock _filtering = new();
     private readonly Lock _reading = new();
+    private readonly Lock _ordering = new();
     private readonly ConcurrentDictionary<Instrument, InstrumentSeries> _instruments = new();
     private readonly ChangeSignal _intervalEnded = new();
     private volatile MetricInterval[] _finished = [];
+    private MetricSeries[] _ordered = [];
+    private int _additions;
+    private int _orderedAdditions;
     private DateTimeOffset _begun;
     private int _intervals;
 
@@ -223,7 +227,27 @@ public sealed class MetricStore : IDisposable
     private MetricInterval Collect(Func<MetricSeries, MetricSummary> take) =>
         new(_begun, [.. Series().Select(series => new MetricValue(series, take(series))).Where(static pair => pair.Summary.Count > 0)]);
 
-    private IEnumerable<MetricSeries> Series() => _instruments.Values.SelectMany(static instrument => instrument.Series)
+    /// <summary>Returns all series in their order. None is ever removed, so they are sorted again only after one was added.</summary>
+    private MetricSeries[] Series()
+    {
+        lock (_ordering)
+        {
+            int additions = Volatile.Read(ref _additions);
+            if (additions != _orderedAdditions)
+                _ordered = [.. Sorted()];
+            _orderedAdditions = additions;
+            return _ordered;
+        }
+    }
+
+    /// <summary>Call it after <see cref="Sorted"/> can find the series.</summary>
+    private MetricSeries NoteAdded(MetricSeries series)
+    {
+        Interlocked.Increment(ref _additions);
+        return series;
+    }
+
+    private IEnumerable<MetricSeries> Sorted() => _instruments.Values.SelectMany(static instrument => instrument.Series)
         .OrderBy(static series => series.Kind).ThenBy(static series => series.Name, StringComparer.Ordinal)
         .ThenBy(static series => string.Join(';', series.Labels.Select(static label => label.Value)), StringComparer.Ordinal);
 
@@ -255,11 +279,14 @@ public sealed class MetricStore : IDisposable
         public MetricSeries? SeriesOf(ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             if (tags.IsEmpty)
-                return _bare ?? Interlocked.CompareExchange(ref _bare, new MetricSeries(kind, name, [], _isCumulative), null) ?? _bare;
+                return _bare ?? AddBare();
             var values = new LabelValues(
                 ValueOf(tags[0]), tags.Length > 1 ? ValueOf(tags[1]) : null, tags.Length > 2 ? ValueOf(tags[2]) : null);
             return _series.TryGetValue(values, out MetricSeries? known) ? known : TryAdd(values, tags);
         }
+
+        private MetricSeries AddBare() =>
+            store.NoteAdded(Interlocked.CompareExchange(ref _bare, new MetricSeries(kind, name, [], _isCumulative), null) ?? _bare);
 
         private MetricSeries? TryAdd(LabelValues values, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
@@ -270,7 +297,7 @@ public sealed class MetricStore : IDisposable
             foreach (KeyValuePair<string, object?> tag in tags[..Math.Min(tags.Length, 3)])
                 labels.Add(KeyValuePair.Create(tag.Key, ValueOf(tag) ?? ""));
             labels.Sort(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
-            return _series.GetOrAdd(values, new MetricSeries(kind, name, labels, _isCumulative));
+            return store.NoteAdded(_series.GetOrAdd(values, new MetricSeries(kind, name, labels, _isCumulative)));
         }
 
         private static string? ValueOf(KeyValuePair<string, object?> tag) => tag.Value is not string text ? null

@@ -10,7 +10,8 @@ public static class ProcessGauges
     {
         // Gauge: Bytes of the managed heap.
         meter.CreateObservableGauge("runtime.alloc_bytes", static () => GC.GetTotalMemory(forceFullCollection: false));
-        meter.CreateObservableGauge("runtime.sys_bytes", static () => Environment.WorkingSet); // Gauge: Bytes of resident memory.
+        // Gauge: Bytes of resident memory.
+        meter.CreateObservableGauge("runtime.sys_bytes", static () => ProcessUsage.MemoryBytes().Resident);
         // Gauge: Threads of the pool, plus the work that waits for one.
         meter.CreateObservableGauge("runtime.num_goroutines", static () => ThreadPool.ThreadCount + ThreadPool.PendingWorkItemCount);
         // Gauge: Nanoseconds of all pauses of the garbage collector since the start.

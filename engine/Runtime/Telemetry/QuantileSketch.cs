@@ -16,6 +16,8 @@ internal sealed class QuantileSketch
     private int[] _now = new int[Buckets];
     private int[] _before = new int[Buckets];
     private int[]? _copied;
+    private long _countNow;
+    private long _countBefore;
 
     /// <summary>Adds a number. <see cref="CopyNewTo"/> leaves it out if it counts as copied.</summary>
     public void Add(double value, bool isCopied = false)
@@ -23,6 +25,7 @@ internal sealed class QuantileSketch
         double place = value > 0 ? (Math.Log2(value) - LeastPower) * PerDoubling : 0;
         int bucket = (int)Math.Clamp(place, 0, Buckets - 1);
         _now[bucket]++;
+        _countNow++;
         if (isCopied)
             (_copied ??= new int[Buckets])[bucket]++;
     }
@@ -32,6 +35,8 @@ internal sealed class QuantileSketch
     {
         (_now, _before) = (_before, _now);
         Array.Clear(_now);
+        _countBefore = _countNow;
+        _countNow = 0;
         _copied = null;
     }
 
@@ -40,7 +45,12 @@ internal sealed class QuantileSketch
     {
         _copied ??= new int[Buckets];
         for (int i = 0; i < Buckets; i++)
-            sum._now[i] += _now[i] - _copied[i];
+        {
+            int added = _now[i] - _copied[i];
+            sum._now[i] += added;
+            sum._countNow += added;
+        }
+
         _now.CopyTo(_copied, 0);
     }
 
@@ -48,6 +58,8 @@ internal sealed class QuantileSketch
     public void MoveTo(QuantileSketch sum)
     {
         Move(_now, sum._now);
+        sum._countNow += _countNow;
+        _countNow = 0;
         if (_copied is not null)
             Move(_copied, sum._copied ??= new int[Buckets]);
 
@@ -60,16 +72,7 @@ internal sealed class QuantileSketch
     }
 
     /// <summary>How many numbers there are.</summary>
-    public long Count
-    {
-        get
-        {
-            long total = 0;
-            for (int i = 0; i < Buckets; i++)
-                total += _now[i] + _before[i];
-            return total;
-        }
-    }
+    public long Count => _countNow + _countBefore;
 
     public double Quantile(double share)
     {

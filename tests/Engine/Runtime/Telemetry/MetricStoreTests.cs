@@ -293,6 +293,17 @@ public sealed class MetricStoreTests : IDisposable
     }
 
     [Fact]
+    public void A_series_that_is_new_since_the_last_reading_takes_its_place_at_once()
+    {
+        _counter.Add(1, KeyValuePair.Create<string, object?>("service", "b"));
+        Assert.Single(_store.Accumulated());
+        _counter.Add(2, KeyValuePair.Create<string, object?>("service", "a"));
+        Assert.Equal([2, 1], _store.Accumulated().Select(static series => series.Total.Sum));
+        _counter.Add(3);
+        Assert.Equal([3, 2, 1], _store.Accumulated().Select(static series => series.Total.Sum));
+    }
+
+    [Fact]
     public void A_label_that_a_client_has_made_long_is_cut()
     {
         _counter.Add(1, KeyValuePair.Create<string, object?>("service", new string('a', 100_000)));
