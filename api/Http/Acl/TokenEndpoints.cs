@@ -27,7 +27,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
     {
         // Without copies, the primary answers in place of this datacenter. A request for a third one still goes there.
-        RouteRules self = RouteRules.Read with { IsPublic = true };
+        RouteRules self = RouteRules.Read.Quick() with { IsPublic = true };
         if (!hasLocalTokens)
         {
             read = read with { IsOfPrimary = true };

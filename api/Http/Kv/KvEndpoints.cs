@@ -12,7 +12,7 @@ public static class KvEndpoints
     {
         var waits = new KvListWaits();
         RouteRules keys = RouteRules.State with { KeyCheck = KeyNames.Apply };
-        RouteRules write = keys with { TakesFence = true, IsQuick = static _ => true };
+        RouteRules write = keys.Quick() with { TakesFence = true };
         // GET /v1/kv/: Reads a key, or lists the keys under a prefix.
         routes.Map("GET", Path, request => GetAsync(request, waits), keys with { IsQuick = IsOfOneKey });
         // PUT /v1/kv/: Stores the body as the value of a key, and can take or release its lock.

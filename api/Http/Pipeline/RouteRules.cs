@@ -112,6 +112,9 @@ public sealed record RouteRules
     /// <summary>Returns the same rules for a route that changes no stored data, whatever its method.</summary>
     public RouteRules Repeatable() => this with { MayRepeat = static _ => true };
 
+    /// <summary>Returns the same rules for a route whose every request may begin on an event loop.</summary>
+    public RouteRules Quick() => this with { IsQuick = static _ => true };
+
     /// <summary>Returns the same rules for requests that do not wait behind a flood of their client.</summary>
     public RouteRules Urgent() => this with { Lane = Lane.Urgent };
 

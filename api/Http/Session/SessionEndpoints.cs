@@ -1,6 +1,7 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Sessions;
 
@@ -25,10 +26,11 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
         // PUT /v1/session/destroy/: Ends a session, and releases or deletes the keys that it holds.
         routes.Map("PUT", "/v1/session/destroy/", PathName.Required("Missing session", DestroyAsync), RouteRules.State);
         // PUT /v1/session/renew/: Starts the TTL of a session again.
-        routes.Map("PUT", "/v1/session/renew/", PathName.Required("Missing session", RenewAsync), RouteRules.State.Urgent().Repeatable());
+        routes.Map("PUT", "/v1/session/renew/", PathName.Required("Missing session", RenewAsync),
+            RouteRules.State.Urgent().Repeatable().Quick());
         // GET /v1/session/info/: Reads a session; the list is empty if it does not exist.
         routes.Map("GET", "/v1/session/info/", PathName.Required("Missing session",
-            static request => new SessionsQuery(request.Tail, null).AnswerAsync(request)), RouteRules.Read);
+            static request => new SessionsQuery(request.Tail, null).AnswerAsync(request)), RouteRules.Read.Quick());
         // GET /v1/session/node/: Lists the sessions of a node.
         routes.Map("GET", "/v1/session/node/", PathName.Required("Missing node name",
             static request => new SessionsQuery(null, request.Tail).AnswerAsync(request)), RouteRules.Read);
@@ -66,7 +68,12 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
         await request.RespondTrueAsync().ConfigureAwait(false);
     }
 
-    private static async ValueTask RenewAsync(ApiRequest request)
+    /// <summary>A server leaves the event loop, because a new leader locks the timers while it starts those of all sessions.</summary>
+    private static ValueTask RenewAsync(ApiRequest request) => EventLoop.Current is null
+        ? RenewOnPoolAsync(request)
+        : request.OnPoolAsync(static (request, _) => RenewOnPoolAsync(request), 0);
+
+    private static async ValueTask RenewOnPoolAsync(ApiRequest request)
     {
         if (request.Services.Runtime.Root.Sessions.Find(request.Tail) is { } known)
             request.Caller.RefuseIfMissing(SessionRight.Missing(request.Caller.Authorizer, known));

@@ -11,7 +11,7 @@ public static class StatusEndpoints
     /// <summary>Maps the routes.</summary>
     public static void Map(RouteTable routes)
     {
-        RouteRules rules = RouteRules.Cluster with { IsPublic = true };
+        RouteRules rules = RouteRules.Cluster.Quick() with { IsPublic = true };
         // GET /v1/status/leader: Returns the address of the leader, or an empty string if there is none.
         routes.Map("GET", "/v1/status/leader", static request =>
             AnswerAsync(request, static (json, status) => json.String(status.LeaderAddress)), rules);

@@ -2,6 +2,8 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Session;
+using Praetor.Api.Http.Status;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
@@ -16,12 +18,28 @@ public class EventLoopTests
 {
     private const string Ask = "GET /v1/where HTTP/1.1\r\nHost: a\r\n\r\n";
 
-    private static readonly RouteRules s_quick = RouteRules.None with { IsQuick = static _ => true };
+    private static readonly RouteRules s_quick = RouteRules.None.Quick();
 
     private static bool IsOnLoop => EventLoop.Current is not null;
 
     [Fact]
     public Task A_quick_route_runs_on_a_loop() => UntilOnLoopAsync(static request => request.RespondBoolAsync(IsOnLoop));
+
+    [Theory]
+    [InlineData("GET", "/v1/status/leader", true)]
+    [InlineData("GET", "/v1/session/info/id", true)]
+    [InlineData("PUT", "/v1/session/renew/id", true)]
+    [InlineData("GET", "/v1/session/list", false)]
+    public void A_client_agent_passes_short_everyday_requests_on_from_its_loop(string method, string path, bool isQuick)
+    {
+        var routes = new RouteTable();
+        StatusEndpoints.Map(routes);
+        new SessionEndpoints(TimeSpan.Zero, Guid.NewGuid).Map(routes);
+
+        RouteRules rules = routes.Find(path).Routes!.Find(method)!.Rules.Forwarded();
+
+        Assert.Equal(isQuick, rules.IsQuick is not null);
+    }
 
     [Fact]
     public Task A_write_returns_to_the_loop() => UntilOnLoopAsync(static async request =>
