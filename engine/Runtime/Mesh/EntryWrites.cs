@@ -25,9 +25,6 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
     private readonly SemaphoreSlim _turn = new(1);
     private readonly SemaphoreSlim _checking = new(1);
 
-    /// <summary>Counts the writes that have found no leader in their turn.</summary>
-    private long _leaderlessTurns;
-
     /// <summary>Makes and writes a change.</summary>
     /// <param name="change">Makes the change from the state. It is called again for each attempt.</param>
     /// <param name="caller">The client that wants it; null for a duty of the servers, which needs no right.</param>
@@ -40,26 +37,17 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
     /// <exception cref="OverloadedException">Other entries change all the time. Nothing was written.</exception>
     public async Task<CommandResult> ApplyAsync(Func<StateRoot, EntryChange> change, Caller? caller, CancellationToken cancellation = default)
     {
-        if (await TryAsync(change, caller, hasTurn: false, cancellation).ConfigureAwait(false) is { } result)
+        if (await TryAsync(change, caller, cancellation).ConfigureAwait(false) is { } result)
             return result;
         // Many writers at the same time would hinder each other again and again.
-        long leaderlessTurns = Volatile.Read(ref _leaderlessTurns);
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            // Fail with the write ahead. Otherwise each write in the queue would wait for a leader after the one before it.
-            if (leaderlessTurns != _leaderlessTurns)
-                throw new NoLeaderException();
             for (int attempt = 1; attempt < MaxAttempts; attempt++)
             {
-                if (await TryAsync(change, caller, hasTurn: true, cancellation).ConfigureAwait(false) is { } later)
+                if (await TryAsync(change, caller, cancellation).ConfigureAwait(false) is { } later)
                     return later;
             }
-        }
-        catch (NoLeaderException) when (leaderlessTurns == _leaderlessTurns)
-        {
-            Interlocked.Increment(ref _leaderlessTurns);
-            throw;
         }
         finally
         {
@@ -79,31 +67,15 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
         return decided.Refusal;
     }
 
-    /// <summary>Returns null if another entry has changed meanwhile, or is about to.</summary>
-    private async Task<CommandResult?> TryAsync(
-        Func<StateRoot, EntryChange> change, Caller? caller, bool hasTurn, CancellationToken cancellation)
+    /// <summary>Returns null if another entry has changed meanwhile.</summary>
+    private async Task<CommandResult?> TryAsync(Func<StateRoot, EntryChange> change, Caller? caller, CancellationToken cancellation)
     {
         StateRoot root = await runtime.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         var (command, decided) = await InTurnAsync(() => Decide(change(root), caller, root, null), cancellation).ConfigureAwait(false);
         if (command is null)
             return decided;
-        // Only the write whose turn it is goes to the log. Of two that were checked with the same entries, the second would fail there.
-        if (!hasTurn && !await _turn.WaitAsync(0, CancellationToken.None).ConfigureAwait(false))
-        {
-            command.Dispose();
-            return null;
-        }
-
-        try
-        {
-            CommandResult result = await runtime.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
-            return result.Outcome == CommandOutcome.NotApplied ? null : result;
-        }
-        finally
-        {
-            if (!hasTurn)
-                _turn.Release();
-        }
+        CommandResult result = await runtime.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
+        return result.Outcome == CommandOutcome.NotApplied ? null : result;
     }
 
     /// <summary>One change at a time is checked: that can compile the chains of all services, and other requests need the processors, too.</summary>
