@@ -61,6 +61,34 @@ public class OddTlsServerTests
         Assert.Equal(("passing", 1), ((await probe.RunAsync(TestContext.Current.CancellationToken)).Status, _handshakes));
     }
 
+    /// <summary>A greeting that offers an earlier session is longer by its ticket.</summary>
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public async Task No_run_offers_to_resume_the_session_of_the_run_before(SslProtocols version)
+    {
+        using var certificate = Probe.Certificate([]);
+        using var listener = Probe.Unused(out int port);
+        listener.Listen();
+        SslServerAuthenticationOptions server = Showing(certificate);
+        server.EnabledSslProtocols = version;
+        var spec = new CheckSpec { Http = $"https://127.0.0.1:{port}", TlsServerName = $"{Guid.NewGuid()}.test", TlsSkipVerify = true };
+
+        Assert.Equal(await GreetingBytesAsync(), await GreetingBytesAsync());
+
+        async Task<int> GreetingBytesAsync()
+        {
+            Task<CheckResult> run = Probe.RunAsync(spec);
+            using Socket socket = await listener.AcceptAsync();
+            int length = await socket.ReceiveAsync(new byte[16 << 10], SocketFlags.Peek);
+            await using var tls = new SslStream(new NetworkStream(socket));
+            await tls.AuthenticateAsServerAsync(server);
+            await tls.WriteAsync("HTTP/1.1 204 No Content\r\n\r\n"u8.ToArray());
+            Assert.Equal("passing", (await run).Status);
+            return length;
+        }
+    }
+
     [Fact]
     public async Task An_HTTP2_connection_ends_with_its_run()
     {

@@ -89,6 +89,8 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
         return new SslClientAuthenticationOptions
         {
             TargetHost = name.TrimEnd('.'),
+            // A resumed session shows the certificate of an earlier run.
+            AllowTlsResume = false,
             CipherSuitesPolicy = suites,
             ClientCertificateContext = agent?.Certificate,
             CertificateChainPolicy = OfflineTrust.Policy(roots),
