@@ -19,6 +19,8 @@ internal sealed record HttpHop(GoUrl Url, string Method, string Body, IReadOnlyD
     /// <summary>Headers that must not reach another site.</summary>
     private static readonly HashSet<string> s_secrets = new(StringComparer.OrdinalIgnoreCase) { "Authorization", "Www-Authenticate", "Cookie", "Cookie2" };
 
+    private readonly Uri? _uri = Url.TryToUri(out var uri) ? uri : null;
+
     /// <summary>Where the answer sends us; null if it is no redirect.</summary>
     public static string? LocationOf(HttpResponseMessage response)
     {
@@ -58,9 +60,9 @@ internal sealed record HttpHop(GoUrl Url, string Method, string Body, IReadOnlyD
     /// <summary>The message to send.</summary>
     public HttpRequestMessage ToRequest(string userAgent)
     {
-        if (!Url.TryToUri(out var uri))
+        if (_uri is null)
             throw new HttpRequestException("no such host");
-        var request = new HttpRequestMessage(new HttpMethod(Method), uri) { Version = HttpVersion.Version11 };
+        var request = new HttpRequestMessage(new HttpMethod(Method), _uri) { Version = HttpVersion.Version11 };
         if (Body.Length > 0)
             request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(Body));
         request.Headers.ConnectionClose = true;

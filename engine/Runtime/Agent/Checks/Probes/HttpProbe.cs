@@ -26,8 +26,12 @@ internal sealed class HttpProbe : ICheckProbe
     private const int ReadBytes = 4096;
 
     private readonly CheckSpec _spec;
-    private readonly string _url;
     private readonly string _method;
+    private readonly string _outputStart;
+
+    /// <summary>Null if the definition makes no request. Then <see cref="_refusal"/> says why.</summary>
+    private readonly HttpHop? _firstHop;
+    private readonly string _refusal;
     private readonly string _userAgent;
     private readonly int _outputMaxSizeBytes;
     private readonly Dialer _dialer;
@@ -45,8 +49,11 @@ internal sealed class HttpProbe : ICheckProbe
     public HttpProbe(CheckSpec spec, string userAgent, int outputMaxSizeBytes, Dialer dialer, TlsDialer tls)
     {
         _spec = spec;
-        _url = spec.ProxyHttp.Length > 0 ? spec.ProxyHttp : spec.Http;
+        string written = spec.ProxyHttp.Length > 0 ? spec.ProxyHttp : spec.Http;
         _method = spec.Method.Length > 0 ? spec.Method : "GET";
+        _outputStart = $"HTTP {_method} {HttpTarget.WithoutPassword(written)}";
+        if (HttpTarget.Read(written, _method, spec.Header, out _refusal) is { } url)
+            _firstHop = new HttpHop(url, _method, spec.Body, spec.Header, Referer: null);
         _userAgent = userAgent;
         _outputMaxSizeBytes = outputMaxSizeBytes;
         _dialer = dialer;
@@ -77,10 +84,9 @@ internal sealed class HttpProbe : ICheckProbe
         _connection = default;
         _certificateRefusal = null;
         _deadline = deadline;
-        if (HttpTarget.Read(_url, _method, _spec.Header, out var refusal) is not { } url)
-            return CheckResult.Critical(refusal);
+        if (_firstHop is not { } hop)
+            return CheckResult.Critical(_refusal);
 
-        var hop = new HttpHop(url, _method, _spec.Body, _spec.Header, Referer: null);
         for (var redirects = 0; ; redirects++)
         {
             try
@@ -181,7 +187,7 @@ internal sealed class HttpProbe : ICheckProbe
             _ => CheckStatus.Critical,
         };
         var statusLine = string.Create(CultureInfo.InvariantCulture, $"{code} {response.ReasonPhrase}").TrimEnd();
-        return new CheckResult(status, $"HTTP {_method} {HttpTarget.WithoutPassword(_url)}: {statusLine} Output: {body}");
+        return new CheckResult(status, $"{_outputStart}: {statusLine} Output: {body}");
     }
 
     private CheckResult Failed(string url, string reason) => CheckResult.Critical(HttpTarget.Failure(_method, url, reason));
