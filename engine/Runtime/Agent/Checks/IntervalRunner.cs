@@ -5,8 +5,8 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Runtime.Agent.Checks;
 
 /// <summary>
-/// Runs a probe again and again: first after a random delay in [0, interval), then always one interval after the previous run ended.
-/// Waiting holds a timer, never a thread.
+/// Runs a probe again and again: first after a random delay in [0, interval), then one interval after the previous run ended, rounded
+/// down to a <see cref="Beat"/>. Waiting holds a timer, never a thread.
 /// </summary>
 internal sealed class IntervalRunner : ICheckRunner
 {
@@ -33,6 +33,7 @@ internal sealed class IntervalRunner : ICheckRunner
     private readonly Duties _duties;
     private readonly Lock _gate = new();
     private long _runningSince = NotRunning;
+    private TimeSpan _lastBeat;
     private int _extraRuns;
     private bool _hasDelivered;
     private bool _started;
@@ -58,6 +59,9 @@ internal sealed class IntervalRunner : ICheckRunner
         _time = time;
         _logger = logger;
     }
+
+    /// <summary>Intervals end on multiples of this, so that checks share a wake-up. Waking threads costs more than a connection.</summary>
+    public static TimeSpan Beat { get; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// Set it before the start if the agent itself is starting: the delay of an extra run, which confirms the old status.
@@ -105,7 +109,7 @@ internal sealed class IntervalRunner : ICheckRunner
         {
             TimeSpan pause = _extraRuns > 0 && s_extraPause < delay ? s_extraPause : delay;
             delay -= pause;
-            await _time.Delay(pause, stop)
+            await _time.Delay(pause == _interval ? UntilNextBeat() : pause, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             if (stop.IsCancellationRequested)
                 return;
@@ -119,6 +123,16 @@ internal sealed class IntervalRunner : ICheckRunner
             DeliverSafely(result);
             (delay, nextDelay) = (nextDelay, _interval);
         }
+    }
+
+    /// <summary>Returns the interval, shortened so that it ends on a beat.</summary>
+    private TimeSpan UntilNextBeat()
+    {
+        TimeSpan now = _time.GetElapsedTime(0);
+        // A timer may fire a little early. A run that has ended before its own beat would otherwise move a whole beat forward.
+        TimeSpan due = (now > _lastBeat ? now : _lastBeat) + _interval;
+        _lastBeat = due - TimeSpan.FromTicks(due.Ticks % Beat.Ticks);
+        return _lastBeat - now;
     }
 
     /// <summary>Returns zero if the check has a result, otherwise the time until a failure counts.</summary>
