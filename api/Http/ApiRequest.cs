@@ -234,7 +234,11 @@ public sealed partial class ApiRequest
         if (_readBody is not null || _heldBody is not null)
             return true;
         _heldBody = new PooledBuffer((int)Math.Clamp(ContentLength ?? 0, LeastBytes, MaxFirstBodyBytes));
-        return await ReadBodyAsync(_heldBody, limitBytes).ConfigureAwait(false);
+        if (await ReadBodyAsync(_heldBody, limitBytes).ConfigureAwait(false))
+            return true;
+        _heldBody.Release();
+        _heldBody = null;
+        return false;
     }
 
     /// <summary>

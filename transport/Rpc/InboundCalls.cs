@@ -13,7 +13,7 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
     /// <summary>Shorter requests get an array of their own: many of them wait for minutes, and the collector frees them cheaply.</summary>
     private const int LeastLentBytes = 16 * 1024;
 
-    /// <summary>So do longer ones. The pool rounds up to a power of two, which the caller's budget does not count.</summary>
+    /// <summary>Longer requests are not lent: the pool rounds up to a power of two, which the caller's budget does not count.</summary>
     private const int MostLentBytes = 1024 * 1024;
 
     private readonly Lock _gate = new();

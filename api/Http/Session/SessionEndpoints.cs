@@ -70,10 +70,10 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
 
     /// <summary>A server leaves the event loop, because a new leader locks the timers while it starts those of all sessions.</summary>
     private static ValueTask RenewAsync(ApiRequest request) => EventLoop.Current is null
-        ? RenewOnPoolAsync(request)
-        : request.OnPoolAsync(static (request, _) => RenewOnPoolAsync(request), 0);
+        ? RenewHereAsync(request)
+        : request.OnPoolAsync(static (request, _) => RenewHereAsync(request), 0);
 
-    private static async ValueTask RenewOnPoolAsync(ApiRequest request)
+    private static async ValueTask RenewHereAsync(ApiRequest request)
     {
         if (request.Services.Runtime.Root.Sessions.Find(request.Tail) is { } known)
             request.Caller.RefuseIfMissing(SessionRight.Missing(request.Caller.Authorizer, known));

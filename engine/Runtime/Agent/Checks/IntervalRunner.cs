@@ -109,7 +109,8 @@ internal sealed class IntervalRunner : ICheckRunner
         {
             TimeSpan pause = _extraRuns > 0 && s_extraPause < delay ? s_extraPause : delay;
             delay -= pause;
-            await _time.Delay(pause == _interval ? UntilNextBeat() : pause, stop)
+            bool isWholeInterval = pause == _interval;
+            await _time.Delay(isWholeInterval ? UntilNextBeat() : pause, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
             if (stop.IsCancellationRequested)
                 return;
@@ -129,7 +130,7 @@ internal sealed class IntervalRunner : ICheckRunner
     private TimeSpan UntilNextBeat()
     {
         TimeSpan now = _time.GetElapsedTime(0);
-        // A timer may fire a little early. A run that has ended before its own beat would otherwise move a whole beat forward.
+        // A timer may fire a little early. After a run that ended before its own beat, the next would start a beat too soon.
         TimeSpan due = (now > _lastBeat ? now : _lastBeat) + _interval;
         _lastBeat = due - TimeSpan.FromTicks(due.Ticks % Beat.Ticks);
         return _lastBeat - now;
