@@ -53,7 +53,8 @@ public class ManyChecksTests
     private Task<TimedProbe[]> RunAsync(int count, Func<int, TimeSpan> durationOf) => Task.Run(async () =>
     {
         TimedProbe[] probes = [.. Enumerable.Range(0, count).Select(number => new TimedProbe(_time, durationOf(number)))];
-        var (options, reports) = (new CheckRunnerOptions(), new ReportLog());
+        var options = new CheckRunnerOptions();
+        var reports = new ReportLog();
         var spec = new CheckSpec { Interval = s_interval };
         List<IntervalRunner> runners = [];
         foreach ((int number, TimedProbe probe) in probes.Index())
