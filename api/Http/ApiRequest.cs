@@ -18,6 +18,7 @@ namespace Praetor.Api.Http;
 /// One request and its answer. The object serves another client next, so a handler must not keep it or any of its memory after it
 /// has ended. Answer exactly once. Not thread-safe.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The end of each request releases its buffers.")]
 public sealed partial class ApiRequest
 {
     /// <summary>The most memory that a body takes before it has arrived: an announced length is only a promise.</summary>
