@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Praetor.Api.Http.Fairness;
@@ -26,6 +27,9 @@ internal delegate ValueTask<ReadOnlyMemory<byte>> ForwardedAsk(ReadOnlyMemory<by
 /// <param name="isForeign">True if another datacenter answers.</param>
 internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign, bool isForeign = false)
 {
+    /// <summary>Room for a usual request without its body.</summary>
+    private const int HeadBytes = 512;
+
     /// <summary>Longest body that is passed on as a call; a key's value and a transaction have smaller bounds of their own on the server.</summary>
     private const int MaxBodyBytes = 24 * 1024 * 1024;
 
@@ -110,17 +114,23 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         TimeSpan wait = WaitOf(request);
         if (wait > TimeSpan.Zero && !isForeign && Here is null && IsValidWait(request))
             return _waits.AskAsync(request, wait);
-        return CallAloneAsync(request, wait);
+        if (!request.AlreadyRead.IsEmpty)
+            return CallWithBodyAsync(request, wait);
+        // Without a body, the pool and the further await would cost more than this array.
+        var encoded = new ArrayBufferWriter<byte>(HeadBytes);
+        Encode(request, encoded);
+        return ask(encoded.WrittenMemory, request.MayRepeat, LongestWait(wait), request.Aborted);
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> CallAloneAsync(ApiRequest request, TimeSpan wait)
+    private async ValueTask<ReadOnlyMemory<byte>> CallWithBodyAsync(ApiRequest request, TimeSpan wait)
     {
-        ReadOnlyMemory<byte> body = request.AlreadyRead;
-        using var encoded = new PooledBuffer(512 + body.Length);
-        ForwardedCodec.Write(
-            encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);
+        using var encoded = new PooledBuffer(HeadBytes + request.AlreadyRead.Length);
+        Encode(request, encoded);
         return await ask(encoded.Memory, request.MayRepeat, LongestWait(wait), request.Aborted).ConfigureAwait(false);
     }
+
+    private static void Encode(ApiRequest request, IBufferWriter<byte> to) => ForwardedCodec.Write(
+        to, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, request.AlreadyRead.Span);
 
     /// <summary>False for a request that the server answers or refuses at once.</summary>
     private static bool IsValidWait(ApiRequest request) =>
