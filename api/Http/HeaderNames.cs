@@ -46,5 +46,6 @@ internal static class ContentTypes
     public const string Json = "application/json";
     public const string Text = "text/plain; charset=utf-8";
     public const string Html = "text/html; charset=utf-8";
+    public const string Prometheus = "text/plain; version=0.0.4; charset=utf-8";
     public const string Octets = "application/octet-stream";
 }

@@ -42,7 +42,10 @@ public sealed class StreamedJson : IDisposable
     /// <summary>True after the first piece was sent. The status can no longer change.</summary>
     public bool HasStarted { get; private set; }
 
-    /// <summary>The JSON that has not left yet.</summary>
+    /// <summary>Another type lets a writer of lines use <see cref="Piece"/> in place of <see cref="Json"/>.</summary>
+    internal string ContentType { get; init; } = ContentTypes.Json;
+
+    /// <summary>What has not left yet.</summary>
     internal PooledBuffer Piece => _piece;
 
     /// <summary>Sends a piece if it is long enough. Call it between items.</summary>
@@ -60,7 +63,7 @@ public sealed class StreamedJson : IDisposable
         Json.Flush();
         if (_request.Query.Has("pretty"))
             _piece.Append("\n"u8);
-        return HasStarted ? SendPieceAsync(ended: true) : _request.SendAsync(200, ContentTypes.Json, _piece.Memory);
+        return HasStarted ? SendPieceAsync(ended: true) : _request.SendAsync(200, ContentType, _piece.Memory);
     }
 
     /// <inheritdoc/>
@@ -130,7 +133,7 @@ public sealed class StreamedJson : IDisposable
             _gzip = GzipEncoding.Over(_compressed);
             _request.SetHeader(HeaderNames.ContentEncoding, "gzip");
         }
-        _request.SetHeader(HeaderNames.ContentType, ContentTypes.Json);
+        _request.SetHeader(HeaderNames.ContentType, ContentType);
         _request.StartResponse();
     }
 }

@@ -102,7 +102,7 @@ def origin(run: Run) -> str:
 
 def table(runs: Sequence[Run]) -> str:
     """The command of a single run stands below its table. Several runs get a column for theirs."""
-    is_compared = any("against" in figure for run in runs for figure in run["figures"])
+    is_compared = any(figure.get("against") for run in runs for figure in run["figures"])
     head = ["what", *runs[0].get("columns", ["measured"]), *(["compared with", "ratio"] if is_compared else [])]
     sources = [f"`{run['command']}` ({origin(run)})" for run in runs]
     if len(runs) == 1:

@@ -1,15 +1,11 @@
 #!/usr/bin/env bash
 # Lets Debian's Prometheus scrape a cluster with access control, and gives it the alert rules and the queries of the dashboard.
-files=$(realpath "$(dirname "$0")/../../api/Packaging/Monitoring")
+# shellcheck source-path=SCRIPTDIR
+source "$(dirname "$0")/prometheus.sh"
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/../Neighbours/common.sh"
 
 settings='telemetry { prometheus_retention_time = "60s", disable_hostname = true }'
-
-prometheus_api() { curl -sS --fail-with-body -m 30 -G "http://127.0.0.1:9090/api/v1/$1" "${@:2}"; }
-
-# returns QUERY [CONDITION]: true if the series of the answer meet the condition; without one, if there is a series with a number.
-returns() { prometheus_api query --data-urlencode "query=$1" | jq -e ".data.result | ${2:-any(.value[1] != \"NaN\")}"; }
 
 start_agents() {
   praetor tls ca create
@@ -33,6 +29,7 @@ send_traffic() {
 
 start_prometheus() {
   token prometheus 'agent_prefix "" { policy = "read" }' >scrape.token
+  token service-health 'service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }' >services.token
   cat >prometheus.yml <<END
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [$files/alerts.yml]
@@ -42,15 +39,23 @@ scrape_configs:
     params: {format: [prometheus]}
     authorization: {type: Bearer, credentials_file: scrape.token}
     static_configs: [{targets: ["127.0.0.1:8500", "127.0.0.2:8500"]}]
+  - job_name: service-health-dc1
+    metrics_path: /v1/health/metrics
+    authorization: {type: Bearer, credentials_file: services.token}
+    static_configs: [{targets: ["127.0.0.1:8500"]}]
 END
-  prometheus --config.file=prometheus.yml --storage.tsdb.path=series --web.listen-address=127.0.0.1:9090 >prometheus.log 2>&1 &
-  eventually returns 'up == 1' 'length == 2'
+  run_prometheus
+  eventually returns 'up == 1' 'length == 3'
 }
 
 dashboard_has_data() {
   local query
-  jq -er '.panels[].targets[].expr | gsub("\\$job"; "praetor-dc1")' "$files/dashboard.json" >queries.txt
+  jq -er '.panels[].targets[].expr | gsub("\\$job"; "praetor-dc1") | gsub("\\$services"; "service-health-dc1")' \
+    "$files/dashboard.json" >queries.txt
+  # One panel has only services with an alert.
+  api PUT agent/service/register '{"Name": "late", "Check": {"TTL": "1h"}}'
   while read -r query; do eventually returns "$query"; done <queries.txt
+  api PUT agent/check/pass/service:late
 }
 
 rules_are_evaluated() { prometheus_api rules | jq -e '[.data.groups[].rules[].health] | unique == ["ok"]'; }

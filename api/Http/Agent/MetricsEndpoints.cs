@@ -10,7 +10,6 @@ namespace Praetor.Api.Http.Agent;
 internal sealed class MetricsEndpoints(MetricStore store)
 {
     private const string NotEnabled = "Prometheus is not enabled since its retention time is not positive";
-    private const string PrometheusType = "text/plain; version=0.0.4; charset=utf-8";
 
     public ValueTask AnswerAsync(ApiRequest request)
     {
@@ -24,7 +23,7 @@ internal sealed class MetricsEndpoints(MetricStore store)
 
         request.Rendering.Clear();
         PrometheusText.Write(store, request.Rendering);
-        return request.SendAsync(200, PrometheusType, request.Rendering.Memory);
+        return request.SendAsync(200, ContentTypes.Prometheus, request.Rendering.Memory);
     }
 
     /// <summary>The last hour for the charts of the web UI (ui 2.2): one value for each interval, the newest last.</summary>

@@ -76,9 +76,7 @@ internal static class PrometheusText
         for (int i = 0; i < series.Labels.Count; i++)
         {
             (string label, string content) = series.Labels[i];
-            text.Append(separator).Append(NameOf(label)).Append("=\""u8);
-            EncodingExtensions.GetBytes(Encoding.UTF8, Escape(content), text);
-            text.Append("\""u8);
+            text.Append(separator).Append(NameOf(label)).Append("="u8).AppendLabel(content);
             separator = ","u8;
         }
 
@@ -103,9 +101,4 @@ internal static class PrometheusText
         for (int i = 0; i < from.Length; i++)
             to[i] = char.IsAsciiLetterOrDigit(from[i]) || from[i] is '_' or ':' ? from[i] : '_';
     });
-
-    private static string Escape(string content) => content
-        .Replace("\\", "\\\\", StringComparison.Ordinal)
-        .Replace("\"", "\\\"", StringComparison.Ordinal)
-        .Replace("\n", "\\n", StringComparison.Ordinal);
 }

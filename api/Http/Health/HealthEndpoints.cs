@@ -28,6 +28,8 @@ public static class HealthEndpoints
         MapRead(routes, "/v1/health/state/", MakeState);
         // GET /v1/health/services: Lists the instances of several services, or of all, with their nodes and checks.
         routes.Map("GET", "/v1/health/services", new ReadEndpoint(MakeServices).HandleAsync, s_instances);
+        // GET /v1/health/metrics: Counts the instances of each service by status, for Prometheus.
+        routes.Map("GET", "/v1/health/metrics", HealthMetrics.AnswerAsync, RouteRules.State);
         // GET /v1/health/service/: Lists the instances of a service with their nodes and checks.
         MapInstances(routes, "/v1/health/service/", MakeService, "health.service");
         // GET /v1/health/connect/: Lists the mesh endpoints of a service with their nodes and checks.

@@ -25,13 +25,13 @@ internal static class BlockingQueryRunner
     {
         if (options.Index > 0 && MustLeaveLoop(query, request.State.Root))
             await Task.Yield();
-        if (IsTooStale(request, query, options))
+        if (IsTooStale(request, options) && query.EffectiveConsistencyHeader)
             options = options with { Consistency = ReadConsistency.Default };
         // Checks the right to read before the wait, so that a caller without it is refused at once.
         if (options.Index > 0 && !ReferenceEquals(request.Caller.Authorizer, Authorizer.Everything))
             await query.VisibleAsync(request.State.Root, request).ConfigureAwait(false);
         StateRoot root = await ReadAsync(request, query, options).ConfigureAwait(false);
-        if (IsTooStale(request, query, options))
+        if (IsTooStale(request, options) && query.EffectiveConsistencyHeader)
         {
             options = options with { Consistency = ReadConsistency.Default };
             root = await request.ConfirmedAfter(request.State.ReadAsync(options.Consistency, request.Aborted)).ConfigureAwait(false);
@@ -47,9 +47,8 @@ internal static class BlockingQueryRunner
     private static bool MustLeaveLoop(WatchableQuery query, StateRoot root) => !query.IsQuick(root) && EventLoop.Current is not null;
 
     /// <summary>True if the local state is older than the client accepts, so that the leader must be asked (http-core 3).</summary>
-    private static bool IsTooStale(ApiRequest request, BlockingQuery query, QueryOptions options) =>
-        options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && query.EffectiveConsistencyHeader
-        && request.State.SinceLeaderContact > options.MaxStale;
+    public static bool IsTooStale(ApiRequest request, QueryOptions options) =>
+        options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && request.State.SinceLeaderContact > options.MaxStale;
 
     /// <summary>Returns the first root with a result above the requested index, or the root at the end of the wait.</summary>
     /// <remarks>After a wait it confirms the caller, and throws as <see cref="ApiRequest.ConfirmCallerAsync"/> does.</remarks>

@@ -2,6 +2,123 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: PraetorServiceDown
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x60
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="passing"}
+        values: 2x19 0x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="critical"}
+        values: 0x19 2x40
+      # Neither maintenance nor a warning is an outage.
+      - series: consul_service_instances{job="service-health", instance="s1", service="db", status="passing"}
+        values: 2x19 0x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="db", status="critical"}
+        values: 0+0x60
+      - series: consul_service_instances{job="service-health", instance="s1", service="db", status="maintenance"}
+        values: 0x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="api", status="passing"}
+        values: 2x19 0x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="api", status="warning"}
+        values: 0x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="api", status="critical"}
+        values: 0+0x60
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: []}
+      - eval_time: 21m
+        expr: count(ALERTS{alertname="PraetorServiceDown", service="web", alertstate="firing"})
+        exp_samples: [{value: 1}]
+      - {eval_time: 40m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 1}]}
+
+  - name: PraetorServiceLostHalf
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x60
+      - series: consul_service_instances{job="service-health", instance="s1", service="failing", status="passing"}
+        values: 4x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="failing", status="critical"}
+        values: 0x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="missing", status="passing"}
+        values: 4x19 2x40
+      # One of three, maintenance, and a deploy that has doubled the instances do not count.
+      - series: consul_service_instances{job="service-health", instance="s1", service="third", status="passing"}
+        values: 3x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="third", status="critical"}
+        values: 0x19 1x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="drained", status="passing"}
+        values: 4x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="drained", status="maintenance"}
+        values: 0x19 2x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="deployed", status="passing"}
+        values: 2x14 4x4 2x40
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: []}
+      - eval_time: 23m
+        expr: count(ALERTS{alertname="PraetorServiceLostHalf", service="failing", alertstate="firing"})
+        exp_samples: [{value: 1}]
+      - eval_time: 23m
+        expr: count(ALERTS{alertname="PraetorServiceLostHalf", service="missing", alertstate="firing"})
+        exp_samples: [{value: 1}]
+      - {eval_time: 23m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 2}]}
+      - {eval_time: 60m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 1}]}
+
+  - name: PraetorServiceVanished
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x90
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="passing"}
+        values: 2x19 stale
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname=~".*Vanished"})', exp_samples: []}
+      - eval_time: 23m
+        expr: count(ALERTS{alertname="PraetorServiceVanished", service="web", alertstate="firing"})
+        exp_samples: [{value: 1}]
+      - {eval_time: 85m, expr: 'count(ALERTS{alertname="PraetorServiceVanished"})', exp_samples: []}
+
+  - name: PraetorServiceHealthUnknown
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x19 0x40
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="passing"}
+        values: 2x19 stale
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: []}
+      - {eval_time: 23m, expr: 'count(ALERTS{alertname="PraetorServiceHealthUnknown", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 40m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 1}]}
+
+  - name: A time without a leader neither fires nor clears an alert about a service
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x19 0x40
+      - series: up{job="service-health", instance="s2"}
+        values: 1x19 0 0 1x38
+      - series: consul_service_instances{job="service-health", instance="s1", service="down", status="passing"}
+        values: 0x19 stale
+      - series: consul_service_instances{job="service-health", instance="s1", service="down", status="critical"}
+        values: 1x19 stale
+      - series: consul_service_instances{job="service-health", instance="s2", service="down", status="passing"}
+        values: 0x19 stale _ 0x38
+      - series: consul_service_instances{job="service-health", instance="s2", service="down", status="critical"}
+        values: 1x19 stale _ 1x38
+      - series: consul_service_instances{job="service-health", instance="s1", service="well", status="passing"}
+        values: 2x19 stale
+      - series: consul_service_instances{job="service-health", instance="s2", service="well", status="passing"}
+        values: 2x19 stale _ 2x38
+      - series: consul_service_instances{job="service-health", instance="s1", service="gone", status="passing"}
+        values: 1x9 stale
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 20m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 22m, expr: 'count(ALERTS{alertstate="firing"})', exp_samples: [{value: 2}]}
+      - {eval_time: 21m, expr: 'count(ALERTS{service="well"})', exp_samples: []}
+      - {eval_time: 22m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 2}]}
+
   - name: PraetorNoLeader
     interval: 1m
     input_series:

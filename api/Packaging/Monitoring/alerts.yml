@@ -1,9 +1,71 @@
 # Alert rules for Prometheus (api/Guides/monitoring.md). They expect one job for each datacenter, whose name begins with "praetor" or
-# "consul".
+# "consul". The rules about services expect another, whose name begins with "service-health" (api/Guides/alerts.md).
 #
 # A counter with labels appears with its first count, and goes when it has been idle for prometheus_retention_time. increase() would miss
 # that, so the rules for single events compare with the value of ten minutes ago, or with 0.
 groups:
+  - name: praetor-services
+    rules:
+      # All servers report the same. While none answers, as during an election, the last values stay, so no alert begins or ends by that.
+      - record: job_service_status:instances:max
+        expr: |
+          max by (job, service, status) (consul_service_instances)
+            or (job_service_status:instances:max and on (job) max by (job) (up) == 0)
+
+      # The instances with which DNS answers.
+      - record: job_service:serving:sum
+        expr: sum by (job, service) (job_service_status:instances:max{status=~"passing|warning"})
+
+      - alert: PraetorServiceDown
+        expr: job_service:serving:sum == 0 and on (job, service) job_service_status:instances:max{status="critical"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.service }} has no healthy instance.
+          remedy: >-
+            "praetor health service {{ $labels.service }}" shows the failing checks. If several services are down, "praetor health" lists
+            the likely cause first.
+
+      # The usual number is the median of an hour, so a deploy that runs two versions for a while does not raise it.
+      - alert: PraetorServiceLostHalf
+        expr: |
+          job_service:serving:sum > 0 and on (job, service) (
+            job_service:serving:sum <= on (job, service) job_service_status:instances:max{status="critical"}
+            or 2 * sum by (job, service) (job_service_status:instances:max{status!="critical"})
+              <= quantile_over_time(0.5, job_service:serving:sum[1h]))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.service }} has lost half of its instances, or more. Still serving: {{ $value }}.
+          remedy: >-
+            "praetor health service {{ $labels.service }}" shows those that fail. If it was scaled down, this ends within half an hour.
+
+      # The last line keeps it quiet if nothing is known, as after a long stop of Prometheus.
+      - alert: PraetorServiceVanished
+        expr: |
+          (last_over_time(job_service:serving:sum[1h]) unless job_service:serving:sum)
+            and on (job) (job_service:serving:sum or up == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.service }} has no registered instance any more.
+          remedy: >-
+            Start it, or the agents of its hosts. If it was removed on purpose, silence this alert, which ends after an hour.
+
+      - alert: PraetorServiceHealthUnknown
+        expr: max by (job) (up{job=~"service-health.*"}) unless on (job) consul_service_instances
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.job }} learns nothing about services, so no alert can tell that one goes down.
+          remedy: >-
+            The page of targets in Prometheus has the error; servers answer only with a leader. If there is no error, give the token
+            service:read and node:read.
+
   - name: praetor-quorum
     rules:
       - alert: PraetorNoLeader

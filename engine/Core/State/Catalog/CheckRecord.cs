@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Catalog;
@@ -112,6 +113,10 @@ public sealed record CheckRecord
 
     /// <summary>True for the check that puts a node or service into maintenance.</summary>
     public bool IsMaintenance => CheckId == NodeMaintenance || CheckId.StartsWith(ServiceMaintenance, StringComparison.Ordinal);
+
+    /// <summary>The same for the id of a stored check.</summary>
+    internal static bool IsIdOfMaintenance(ReadOnlySpan<byte> checkId) => Ascii.Equals(checkId, NodeMaintenance)
+        || Ascii.Equals(checkId[..Math.Min(checkId.Length, ServiceMaintenance.Length)], ServiceMaintenance);
 }
 
 /// <summary>The Definition object of a catalog check. Durations are in nanoseconds.</summary>

@@ -127,6 +127,7 @@ public sealed class RouteRightsTests
         GET /v1/health/ingress/{rest}|named||403 Permission denied
         GET /v1/health/node/{rest}|named||200 []
         GET /v1/health/service/{rest}|named||200 []
+        GET /v1/health/metrics|||200 # HELP consul_service_instances *
         GET /v1/health/services|||200 []
         GET /v1/health/state/{rest}|any||200 []
         POST /v1/internal/acl/authorize||[{"Resource":"key","Segment":"a","Access":"read"}]|200 [{"Resource":"key","Segment":"a","Access":"read","Allow":false}]

@@ -69,7 +69,7 @@ public sealed partial class MonitoringTests
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Top(), "api", "Packaging", "Monitoring", file));
 
-    /// <summary>consul_source_service is a label.</summary>
-    [GeneratedRegex(@"\b(consul|process)_(?!source_)\w+")]
+    /// <summary>consul_source_service is a label, and consul_service_instances has a route of its own.</summary>
+    [GeneratedRegex(@"\b(consul|process)_(?!source_|service_instances)\w+")]
     private static partial Regex MetricName();
 }

@@ -32,7 +32,7 @@ public readonly record struct InstanceHealth(bool IsCritical, bool IsWarning, bo
         {
             var check = new CheckRow(rows.BytesOf(version));
             string status = Ascii.Equals(check.Status, CheckStatus.Passing) ? CheckStatus.Passing : Encoding.UTF8.GetString(check.Status);
-            health = health.With(status, IsMaintenance(check.CheckId));
+            health = health.With(status, CheckRecord.IsIdOfMaintenance(check.CheckId));
         }
 
         return health;
@@ -40,9 +40,6 @@ public readonly record struct InstanceHealth(bool IsCritical, bool IsWarning, bo
 
     /// <summary>Returns the weight of the instance, from those that it is registered with.</summary>
     public int Weigh(int passing, int warning) => IsCritical || IsInMaintenance ? 0 : IsUnknown ? 1 : IsWarning ? warning : passing;
-
-    private static bool IsMaintenance(ReadOnlySpan<byte> checkId) => Ascii.Equals(checkId, CheckRecord.NodeMaintenance)
-        || Ascii.Equals(checkId[..Math.Min(checkId.Length, CheckRecord.ServiceMaintenance.Length)], CheckRecord.ServiceMaintenance);
 
     private InstanceHealth With(string status, bool isMaintenance) => new(
         IsCritical || status == CheckStatus.Critical,

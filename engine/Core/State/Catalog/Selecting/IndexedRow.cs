@@ -56,6 +56,9 @@ internal sealed class IndexedRow(CatalogTables catalog, RowKind kind, long versi
         return found.Commit();
     }
 
+    /// <summary>True if both rows belong to one node.</summary>
+    public bool SharesNodeWith(IndexedRow other) => NodeKey.SequenceEqual(other.NodeKey);
+
     /// <summary>Finds its node, or shares that of the row before. False if the node is missing or hidden.</summary>
     public bool JoinNode(IndexedRow? before)
     {

@@ -75,6 +75,10 @@ public class LazyRow
     internal string Status => Form is CheckRecord check ? check.Status
         : new CheckRow(Bytes).Status is var text && text.SequenceEqual("passing"u8) ? CheckStatus.Passing : TextOf(text);
 
+    /// <summary>True for a check that means maintenance.</summary>
+    internal bool IsMaintenance =>
+        Form is CheckRecord check ? check.IsMaintenance : CheckRecord.IsIdOfMaintenance(new CheckRow(Bytes).CheckId);
+
     /// <summary>True for a service and its checks.</summary>
     internal bool IsOfInstance => Kind != RowKind.Check ? Kind == RowKind.Service
         : Form is CheckRecord check ? check.ServiceId.Length > 0 : !new CheckRow(Bytes).ServiceId.IsEmpty;
