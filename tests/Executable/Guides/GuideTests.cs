@@ -20,7 +20,8 @@ public static class GuideTests
         .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md").Order(StringComparer.Ordinal)
             .Where(static path => Path.GetFileName(path)
                 is not ("concepts.md" or "operating.md" or "nomad.md" or "production.md" or "containers.md" or "windows.md"
-                    or "moving.md" or "ansible.md" or "kubernetes.md" or "kubernetes-mesh.md" or "programs.md"))
+                    or "moving.md" or "ansible.md" or "kubernetes.md" or "kubernetes-mesh.md" or "programs.md"
+                    or "common-programs.md"))
             .Select(Relative).Append("README.md").Where((_, number) => number % 3 == part),
     ];
 
