@@ -55,7 +55,7 @@ def measure(what: str, server: Server, rules: str, critical: int) -> pages.Figur
         samples.append(1000 * (server.processor_seconds() - before))
         if found != critical - scrape % 2:
             raise Failure(f"{what}: a scrape has {found} critical instances, not {critical - scrape % 2}")
-    return comparing.figure(what, "ms", {"measured": samples})
+    return comparing.figure(what, "ms", {comparing.OURS: samples})
 
 
 def figures(lab: Lab, given: argparse.Namespace) -> Iterator[pages.Figure]:

@@ -88,13 +88,13 @@ def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="load/mixed.sh", description=__doc__)
     add_programs(parser)
     parser.add_argument("--instances", type=int, default=20_000, help="beside those that are asked for, so that a snapshot takes time")
-    parser.add_argument("--rate", type=int, default=2000, help="requests a second")
+    parser.add_argument("--rate", type=int, default=1000, help="requests a second")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=12, help="of a round")
     given = parser.parse_args()
     if given.instances < MIN_INSTANCES or given.rate < 500 or given.rounds < 1 or given.seconds < 10:
         parser.error(f"for a snapshot in each round, a run needs {MIN_INSTANCES} instances, 500 requests a second and a round of 10 s")
-    require_defaults(parser, given, ["instances", "rounds", "seconds"])
+    require_defaults(parser, given, ["instances", "rate", "rounds", "seconds"])
     if not LOAD_PROGRAM.exists():
         parser.error("run `dotnet build load -c Release` first")
     return given
@@ -102,5 +102,4 @@ def parse() -> argparse.Namespace:
 
 if __name__ == "__main__":
     arguments = parse()
-    command = command_of(["load/mixed.sh"], arguments, [f"--rate={arguments.rate}"])
-    sys.exit(publish("mixed", command, arguments, measure))
+    sys.exit(publish("mixed", command_of(["load/mixed.sh"], arguments), arguments, measure))

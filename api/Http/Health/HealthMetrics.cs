@@ -18,11 +18,18 @@ internal static class HealthMetrics
     /// <summary>Answers a scrape.</summary>
     public static async ValueTask AnswerAsync(ApiRequest request)
     {
+        if (request.Query.HasValue("filter") || request.Query.HasValue("peer"))
+        {
+            var refusal = new Refusal(400, "health/metrics counts all local services, and takes no filter or peer");
+            await request.RefuseAsync(refusal).ConfigureAwait(false);
+            return;
+        }
+
         QueryOptions options = request.ReadOptions;
         if (BlockingQueryRunner.IsTooStale(request, options))
             options = options with { Consistency = ReadConsistency.Default };
         StateRoot root = await request.ConfirmedAfter(request.State.ReadAsync(options.Consistency, request.Aborted)).ConfigureAwait(false);
-        request.SetLeaderMetadata(options);
+        request.SetMetadata(root.ClientIndex, options, effectiveConsistency: true);
         await request.Services.Budgets.Scans.RunAsync(request, () => CountAndSendAsync(request, root)).ConfigureAwait(false);
     }
 

@@ -81,8 +81,9 @@ internal static class CommonParameters
         return true;
     }
 
-    private static bool IsDiscovery(string path) =>
-        path.StartsWith("/v1/catalog", StringComparison.Ordinal) || path.StartsWith("/v1/health", StringComparison.Ordinal);
+    /// <summary>A scrape is none: the old counts of a server that is cut off would hide an outage.</summary>
+    private static bool IsDiscovery(string path) => path.StartsWith("/v1/catalog", StringComparison.Ordinal)
+        || (path.StartsWith("/v1/health", StringComparison.Ordinal) && path != "/v1/health/metrics");
 
     private static bool TryReadCacheControl(string header, ref QueryOptions options, out Refusal refusal)
     {

@@ -55,13 +55,13 @@ tests:
         values: 2x14 4x4 2x40
     promql_expr_test:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: []}
-      - eval_time: 23m
+      - eval_time: 26m
         expr: count(ALERTS{alertname="PraetorServiceLostHalf", service="failing", alertstate="firing"})
         exp_samples: [{value: 1}]
-      - eval_time: 23m
+      - eval_time: 26m
         expr: count(ALERTS{alertname="PraetorServiceLostHalf", service="missing", alertstate="firing"})
         exp_samples: [{value: 1}]
-      - {eval_time: 23m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 2}]}
+      - {eval_time: 26m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 2}]}
       - {eval_time: 60m, expr: 'count(ALERTS{alertname=~".+"})', exp_samples: [{value: 1}]}
 
   - name: PraetorServiceVanished
@@ -71,12 +71,43 @@ tests:
         values: 1x90
       - series: consul_service_instances{job="service-health", instance="s1", service="web", status="passing"}
         values: 2x19 stale
+      - series: consul_service_instances{job="service-health", instance="s1", service="consul", status="passing"}
+        values: 3x90
     promql_expr_test:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname=~".*Vanished"})', exp_samples: []}
       - eval_time: 23m
         expr: count(ALERTS{alertname="PraetorServiceVanished", service="web", alertstate="firing"})
         exp_samples: [{value: 1}]
       - {eval_time: 85m, expr: 'count(ALERTS{alertname="PraetorServiceVanished"})', exp_samples: []}
+
+  - name: A dead service that is deregistered always has an alert
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x90
+      - series: consul_service_instances{job="service-health", instance="s1", service="consul", status="passing"}
+        values: 3x90
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="passing"}
+        values: 0x19 stale
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="critical"}
+        values: 1x19 stale
+    promql_expr_test:
+      - {eval_time: 20m, expr: 'max(ALERTS{service="web", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 21m, expr: 'max(ALERTS{service="web", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 22m, expr: 'max(ALERTS{service="web", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'max(ALERTS{service="web", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: A token that loses its rights raises one alert
+    interval: 1m
+    input_series:
+      - series: up{job="service-health", instance="s1"}
+        values: 1x90
+      - series: consul_service_instances{job="service-health", instance="s1", service="consul", status="passing"}
+        values: 3x19 stale
+      - series: consul_service_instances{job="service-health", instance="s1", service="web", status="passing"}
+        values: 2x19 stale
+    promql_expr_test:
+      - {eval_time: 30m, expr: 'count(ALERTS)', exp_samples: [{value: 1}]}
 
   - name: PraetorServiceHealthUnknown
     interval: 1m

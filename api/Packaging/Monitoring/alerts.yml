@@ -16,8 +16,11 @@ groups:
       - record: job_service:serving:sum
         expr: sum by (job, service) (job_service_status:instances:max{status=~"passing|warning"})
 
+      # The last values count for a while, so a dead service that is deregistered is not resolved before PraetorServiceVanished fires.
       - alert: PraetorServiceDown
-        expr: job_service:serving:sum == 0 and on (job, service) job_service_status:instances:max{status="critical"} > 0
+        expr: |
+          last_over_time(job_service:serving:sum[5m]) == 0
+            and on (job, service) last_over_time(job_service_status:instances:max{status="critical"}[5m]) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -34,7 +37,7 @@ groups:
             job_service:serving:sum <= on (job, service) job_service_status:instances:max{status="critical"}
             or 2 * sum by (job, service) (job_service_status:instances:max{status!="critical"})
               <= quantile_over_time(0.5, job_service:serving:sum[1h]))
-        for: 2m
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
@@ -42,11 +45,11 @@ groups:
           remedy: >-
             "praetor health service {{ $labels.service }}" shows those that fail. If it was scaled down, this ends within half an hour.
 
-      # The last line keeps it quiet if nothing is known, as after a long stop of Prometheus.
+      # The last line keeps it quiet if no service at all is known, as when the token has lost its rights.
       - alert: PraetorServiceVanished
         expr: |
           (last_over_time(job_service:serving:sum[1h]) unless job_service:serving:sum)
-            and on (job) (job_service:serving:sum or up == 1)
+            and on (job) job_service:serving:sum
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Tests.Http.Acl;
 using Praetor.Tests.Http.Catalog;
 using Praetor.Tests.Support;
@@ -43,6 +44,21 @@ public sealed partial class HealthMetricsTests(GuardedServer guarded) : IClassFi
 
         Assert.Equal(["web critical 1"], Counts(await server.GetAsync(Metrics)));
     }
+
+    [Fact]
+    public async Task A_scrape_is_no_stale_read_by_the_setting_for_discovery()
+    {
+        var options = new TestServerOptions { Http = new HttpOptions { DiscoveryMaxStale = TimeSpan.FromHours(1) } };
+        await using TestServer server = await CatalogServer.StartAsync(options);
+
+        Assert.Equal("leader", (await server.GetAsync(Metrics)).Header("X-Consul-Effective-Consistency"));
+    }
+
+    [Theory]
+    [InlineData("filter=Service.Port==80")]
+    [InlineData("peer=east")]
+    public async Task A_selection_that_would_be_ignored_is_refused(string query) =>
+        Assert.Equal(400, (await guarded.Server.GetAsync($"{Metrics}?{query}")).Status);
 
     [Fact]
     public async Task A_name_stays_one_label()
