@@ -69,6 +69,7 @@ public static class ConsulCommands
         new("kv delete", "Removes data from the KV store", () => new KvDeleteCommand()),
         new("kv export", "Exports a tree from the KV store as JSON", () => new KvExportCommand()),
         new("kv get", "Retrieves or lists data from the KV store", () => new KvGetCommand()),
+        new("kv history", "Lists the deletes that can be undone", () => new KvHistoryCommand()),
         new("kv import", "Imports a tree stored as JSON to the KV store", () => new KvImportCommand()),
         new("kv put", "Sets or updates data in the KV store", () => new KvPutCommand()),
         new("leave", "Gracefully leaves the Consul cluster and shuts down", () => new LeaveCommand()),

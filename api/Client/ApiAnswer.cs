@@ -17,6 +17,9 @@ public sealed record ApiAnswer(int Status, byte[] Body, string? TransportError =
     public string? Error => TransportError
         ?? (Status is >= 200 and <= 299 ? null : $"Unexpected response code: {Status} ({Encoding.UTF8.GetString(Body)})");
 
+    /// <summary>True if a list of the past may lack keys (http-core 5.6).</summary>
+    public bool IsIncomplete { get; init; }
+
     /// <summary>True for 404, which several commands take as "there is none".</summary>
     public bool IsNotFound => Status == (int)HttpStatusCode.NotFound;
 

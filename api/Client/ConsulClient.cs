@@ -111,7 +111,7 @@ public sealed class ConsulClient : IDisposable
                 return await _watched.ExchangeAsync(method, target, WithinAsync, cancellation).ConfigureAwait(false);
             using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseContentRead, cancellation).ConfigureAwait(false);
             var content = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-            return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
+            return AnswerOf(response, content);
         }
         catch (HttpRequestException e)
         {
@@ -123,7 +123,7 @@ public sealed class ConsulClient : IDisposable
             using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseHeadersRead, limit.Token)
                 .ConfigureAwait(false);
             byte[] content = await limit.ReadAsync(response.Content).ConfigureAwait(false);
-            return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
+            return AnswerOf(response, content);
         }
     }
 
@@ -144,6 +144,12 @@ public sealed class ConsulClient : IDisposable
             await TimeProvider.System.Delay(pause, cancellation).ConfigureAwait(false);
         }
     }
+
+    private static ApiAnswer AnswerOf(HttpResponseMessage response, byte[] content) => new((int)response.StatusCode, content)
+    {
+        Index = IndexOf(response),
+        IsIncomplete = response.Headers.Contains("X-Praetor-Incomplete"),
+    };
 
     private static long IndexOf(HttpResponseMessage response) =>
         response.Headers.TryGetValues("X-Consul-Index", out var values) && ulong.TryParse(values.First(), out var index) ? (long)index : 0;

@@ -29,6 +29,7 @@ internal static class HeaderNames
     public const string DeniedBy = "X-Praetor-Denied-By";
     public const string MissingDatacenters = "X-Praetor-Missing-Datacenters";
     public const string Stamp = "X-Praetor-Stamp";
+    public const string Incomplete = "X-Praetor-Incomplete";
 
     /// <summary>Between agents: the sender repeats this read as a stream if its answer has a large value, or exceeds these bytes.</summary>
     public const string MayStream = "X-Praetor-Stream";

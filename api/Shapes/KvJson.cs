@@ -12,13 +12,19 @@ internal static class KvJson
     /// <summary>A deletion among the versions of a key (not of Consul).</summary>
     public static void WriteDeletion(GoJsonWriter json, ReadOnlySpan<byte> key, long index, Writer writer = default)
     {
+        BeginDeletion(json, key, index, writer);
+        json.EndObject();
+    }
+
+    /// <summary>The same, open for further members.</summary>
+    public static void BeginDeletion(GoJsonWriter json, ReadOnlySpan<byte> key, long index, Writer writer)
+    {
         json.BeginObject();
         json.Name("Key"u8);
         json.Utf8String(key);
         json.Member("Deleted"u8, true);
         json.Member("ModifyIndex"u8, index);
         WriterJson.Write(json, writer);
-        json.EndObject();
     }
 
     /// <summary>One entry with its value; an empty value is null. Consul's answers have no writer.</summary>

@@ -62,10 +62,11 @@ public sealed class HostMemoryTests : IDisposable
         Assert.True(await server.PutAsync("/v1/kv/pages/1", "v"));
         using HttpResponseMessage first = await server.Http.GetAsync("/v1/kv/pages/?recurse");
         string index = first.Headers.GetValues("X-Consul-Index").Single();
+        // The history in the state keeps only ten of these versions, so the page needs the server's memory.
         for (int i = 0; i < 60; i++)
-            Assert.True(await server.PutAsync("/v1/kv/busy", $"{i}{new string('v', 400_000)}"));
+            Assert.True(await server.PutAsync("/v1/kv/pages/busy", $"{i}{new string('v', 400_000)}"));
 
-        using HttpResponseMessage next = await server.Http.GetAsync($"/v1/kv/pages/?recurse&at={index}");
+        using HttpResponseMessage next = await server.Http.GetAsync($"/v1/kv/pages/?recurse&limit=10&at={index}");
 
         Assert.Equal(expected, next.StatusCode);
     }

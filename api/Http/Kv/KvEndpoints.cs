@@ -21,11 +21,17 @@ public static class KvEndpoints
         routes.Map("DELETE", Path, KvDelete.AnswerAsync, write);
     }
 
-    private static ValueTask GetAsync(ApiRequest request, KvListWaits waits) => IsOfOneKey(request) ? KvEntryGet.AnswerAsync(request)
-        : KvPastGet.IsAsked(request) ? KvPastGet.AnswerAsync(request)
-        : request.Query.Has("keys") ? KvKeysGet.AnswerAsync(request, waits)
-        : KvListGet.AnswerAsync(request, waits);
+    private static ValueTask GetAsync(ApiRequest request, KvListWaits waits)
+    {
+        if (IsOfOneKey(request))
+            return KvEntryGet.AnswerAsync(request);
+        if (KvPastGet.IsAsked(request))
+            return KvPastGet.AnswerAsync(request);
+        if (request.Query.Has("deleted"))
+            return KvDeletedGet.AnswerAsync(request);
+        return request.Query.Has("keys") ? KvKeysGet.AnswerAsync(request, waits) : KvListGet.AnswerAsync(request, waits);
+    }
 
-    private static bool IsOfOneKey(ApiRequest request) =>
-        request.Query.Count == 0 || !(KvPastGet.IsAsked(request) || request.Query.Has("keys") || request.Query.Has("recurse"));
+    private static bool IsOfOneKey(ApiRequest request) => request.Query.Count == 0
+        || !(KvPastGet.IsAsked(request) || request.Query.Has("keys") || request.Query.Has("recurse") || request.Query.Has("deleted"));
 }

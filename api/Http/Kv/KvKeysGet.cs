@@ -15,16 +15,16 @@ internal static class KvKeysGet
         StateRoot root = await waits.ReadAsync(request, read).ConfigureAwait(false);
         request.SetMetadata(read.IndexOf(root), options, effectiveConsistency: false);
         visible.SetHeader(request, root, read.Prefix);
-        byte[] separator = Encoding.UTF8.GetBytes(request.Query.Get(request.Query.Has("separator") ? "separator" : "seperator"));
+        byte[] separator = SeparatorOf(request);
         using StreamedJson body = request.StreamJson();
         bool any = false;
         body.Json.BeginArray();
         for (var keys = root.Kv.Scan(read.Prefix).GetEnumerator(); visible.MoveNext(ref keys); any = true)
         {
             ReadOnlySpan<byte> name = keys.Current.Key.Span;
-            if (separator.Length > 0 && name[read.Prefix.Length..].IndexOf(separator) is >= 0 and int at)
+            if (FolderLength(name, read.Prefix.Length, separator) is { } length)
             {
-                name = name[..(read.Prefix.Length + at + separator.Length)];
+                name = name[..length];
                 keys.SkipTo(OrderedIndexTotals.EndOf(name));
             }
 
@@ -37,4 +37,12 @@ internal static class KvKeysGet
         else
             await request.RespondStatusAsync(404).ConfigureAwait(false);
     }
+
+    /// <summary>The separator of a request; empty if it has none.</summary>
+    public static byte[] SeparatorOf(ApiRequest request) =>
+        Encoding.UTF8.GetBytes(request.Query.Get(request.Query.Has("separator") ? "separator" : "seperator"));
+
+    /// <summary>The length of a key up to the end of the first separator behind the prefix; null if there is none.</summary>
+    public static int? FolderLength(ReadOnlySpan<byte> key, int prefixLength, byte[] separator) =>
+        separator.Length > 0 && key[prefixLength..].IndexOf(separator) is >= 0 and int at ? prefixLength + at + separator.Length : null;
 }

@@ -10,8 +10,8 @@ using Praetor.Runtime.Server;
 namespace Praetor.Api.Http.Kv;
 
 /// <summary>
-/// What Consul does not have: keys as they were. <c>?history</c> lists the versions of a key that the state keeps. <c>?at=INDEX</c> reads one key as of an index, or with <c>recurse</c> all
-/// under a prefix; what neither the state nor this server's memory has any more is 410.
+/// What Consul does not have: keys as they were (http-core 5.6). <c>?history</c> lists the versions of a key that the state keeps.
+/// <c>?at=INDEX</c> reads one key or a prefix as of an index. What neither the state nor this server's memory has any more is 410.
 /// </summary>
 internal static class KvPastGet
 {
@@ -22,10 +22,10 @@ internal static class KvPastGet
 
     public static async ValueTask AnswerAsync(ApiRequest request)
     {
-        bool isList = request.Query.Has("recurse") && !request.Query.Has("history");
-        if (request.Query.Has("keys"))
+        bool isList = (request.Query.Has("recurse") || request.Query.Has("keys")) && !request.Query.Has("history");
+        if (!isList && request.Query.Has("keys"))
         {
-            await request.RespondErrorAsync(400, "keys cannot be listed as they were: use recurse").ConfigureAwait(false);
+            await request.RespondErrorAsync(400, "history is for one key: use at or deleted for a prefix").ConfigureAwait(false);
             return;
         }
 
@@ -56,9 +56,9 @@ internal static class KvPastGet
         request.SetHeader(OldestHeader, history.Oldest.ToString(CultureInfo.InvariantCulture));
         if (!long.TryParse(request.Query.Get("at"), NumberStyles.None, CultureInfo.InvariantCulture, out long at))
             await request.RespondErrorAsync(400, "Invalid at: an index is a number").ConfigureAwait(false);
-        else if (isList && history.Holds(at))
-            await AnswerListAsync(request, visible, history, at).ConfigureAwait(false);
-        else if (!isList && TryFind(root, history, request.TailBytes, at, out KvEntry? entry))
+        else if (isList)
+            await AnswerListAsync(request, visible, root, history, at).ConfigureAwait(false);
+        else if (TryFind(root, history, request.TailBytes, at, out KvEntry? entry))
             await AnswerEntryAsync(request, entry, at).ConfigureAwait(false);
         else
             await request.RespondErrorAsync(410, OutsideText(history, at)).ConfigureAwait(false);
@@ -88,38 +88,14 @@ internal static class KvPastGet
             await new KvEntryBody(request, entry).SendAsync(value).ConfigureAwait(false);
     }
 
-    private static async ValueTask AnswerListAsync(ApiRequest request, VisibleKeys visible, KvHistory history, long at)
+    private static async ValueTask AnswerListAsync(ApiRequest request, VisibleKeys visible, StateRoot root, KvHistory history, long at)
     {
-        if (!KvPage.TryRead(request, out KvPage page, out Refusal refusal))
-        {
+        // As in the present, names come without pages.
+        KvPage page = KvPage.Whole(request.TailBytes.ToArray());
+        if (!request.Query.Has("keys") && !KvPage.TryRead(request, out page, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
-            return;
-        }
-
-        using StreamedJson body = request.StreamJson();
-        body.Json.BeginArray();
-        int count = 0;
-        foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in history.Scan(page.Prefix, page.From, at))
-        {
-            if (!visible.Has(key.Span))
-                continue;
-            if (count++ == page.Limit)
-                break;
-            if (!await WriteVersionAsync(request, body, key, entry, default).ConfigureAwait(false))
-            {
-                // Nothing can be taken back once a piece has left: then only the connection can tell.
-                if (body.HasStarted)
-                    throw new ValueGoneException();
-                await request.RespondErrorAsync(410, OutsideText(request.Services.Runtime.History, at)).ConfigureAwait(false);
-                return;
-            }
-        }
-
-        body.Json.EndArray();
-        if (count > 0)
-            await body.EndAsync().ConfigureAwait(false);
-        else
-            await request.RespondStatusAsync(404).ConfigureAwait(false);
+        else if (!await new KvPastList(request, visible, root, history, at).TryAnswerAsync(page).ConfigureAwait(false))
+            await request.RespondErrorAsync(410, OutsideText(request.Services.Runtime.History, at)).ConfigureAwait(false);
     }
 
     private static async ValueTask AnswerHistoryAsync(ApiRequest request, StateRoot root)
@@ -137,27 +113,29 @@ internal static class KvPastGet
         body.Json.BeginArray();
         for (int i = 0; i < past.Length; i++)
         {
-            await WriteAsync(past[i].Entry).ConfigureAwait(false);
+            await WriteHeldVersionAsync(request, body, key, past[i].Entry).ConfigureAwait(false);
             if (past[i].IsDeletion(i + 1 < past.Length ? past[i + 1].Entry : now))
                 KvJson.WriteDeletion(body.Json, key, past[i].Index, past[i].Writer);
         }
 
         if (now is not null)
-            await WriteAsync(now).ConfigureAwait(false);
+            await WriteHeldVersionAsync(request, body, key, now).ConfigureAwait(false);
         body.Json.EndArray();
         await body.EndAsync().ConfigureAwait(false);
+    }
 
-        async ValueTask WriteAsync(KvEntry entry)
-        {
-            if (await WriteVersionAsync(request, body, key, entry, entry.Writer).ConfigureAwait(false))
-                return;
-            request.Services.Runtime.ThrowIfLoading();
-            throw new ValueGoneException();
-        }
+    /// <summary>Writes a version of a state that the request holds, with its writer.</summary>
+    public static async ValueTask WriteHeldVersionAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
+    {
+        if (await WriteVersionAsync(request, body, key, entry, entry.Writer).ConfigureAwait(false))
+            return;
+        request.Services.Runtime.ThrowIfLoading();
+        throw new ValueGoneException();
     }
 
     /// <summary>Returns false, and writes nothing, if the value is gone.</summary>
-    private static async ValueTask<bool> WriteVersionAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry, Writer writer)
+    public static async ValueTask<bool> WriteVersionAsync(
+        ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry, Writer writer)
     {
         if (entry.IsLarge)
             return await LargeValues.TryWriteAsync(request, body, key, entry, writer).ConfigureAwait(false);

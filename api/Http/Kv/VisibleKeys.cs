@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.State;
+using Praetor.Core.State.Kv;
 using KeyScan = Praetor.Core.Mvcc.OrderedIndexScan<Praetor.Core.State.Kv.KvEntry>.Enumerator;
 
 namespace Praetor.Api.Http.Kv;
@@ -46,6 +47,31 @@ internal readonly struct VisibleKeys
         }
 
         return false;
+    }
+
+    /// <summary>The same for a walk through the past.</summary>
+    public bool MoveNext<TRow>(PastScan<TRow> keys) where TRow : struct
+    {
+        while (keys.MoveNext())
+        {
+            if (Has(keys.Key.Span))
+                return true;
+            keys.SkipTo(EndOfAlike(keys.Key.Span));
+        }
+
+        return false;
+    }
+
+    /// <summary>Reports that a list of the past leaves keys out. This uses the walk up.</summary>
+    public void SetHeader<TRow>(ApiRequest request, PastScan<TRow> keys) where TRow : struct
+    {
+        for (; _rights is not null && keys.MoveNext(); keys.SkipTo(EndOfAlike(keys.Key.Span)))
+        {
+            if (Has(keys.Key.Span))
+                continue;
+            request.SetFilteredHeader();
+            return;
+        }
     }
 
     /// <summary>Reports that a list leaves keys out. The header goes first, so this looks at one key of each rule beforehand.</summary>

@@ -40,6 +40,52 @@ public sealed class KvTransferTests
         Assert.Equal(["hi", ""], agent.Bodies);
     }
 
+    [Fact]
+    public async Task An_import_that_only_creates_says_what_it_has_skipped()
+    {
+        await using var agent = new FakeAgent();
+        agent.Answer("PUT /v1/kv/a", "false").Answer("PUT /v1/kv/b", "true");
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address)) { Input = """[{"key": "a"}, {"key": "b", "flags": 7}]""" };
+
+        Assert.Equal(0, await console.RunAsync("kv", "import", "-create-only", "-"));
+        Assert.Equal(("Skipped: a\nImported: b\n", "Keys that exist were left as they are: 1 of 2\n"), (console.Output, console.Error));
+        Assert.Equal(["PUT /v1/kv/a?cas=0", "PUT /v1/kv/b?cas=0&flags=7"], agent.Requests);
+    }
+
+    [Fact]
+    public async Task The_history_has_a_row_for_each_delete_with_the_newest_first()
+    {
+        await using var agent = new FakeAgent();
+        agent.Answer("GET /v1/kv/p/", """
+            [{"Key":"p/a","Deleted":true,"ModifyIndex":5},
+             {"Key":"p/b","Deleted":true,"ModifyIndex":9,"Time":"noon","By":"anna","Exists":true},
+             {"Key":"p/c","Deleted":true,"ModifyIndex":9,"Time":"noon","By":"anna"}]
+            """);
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address));
+
+        Assert.Equal(0, await console.RunAsync("kv", "history", "p/"));
+        Assert.Equal("""
+            Before  Time  By    Keys  Missing  First key
+            8       noon  anna  2     1        p/b
+            4       -     -     1     1        p/a
+
+            """, console.Output);
+    }
+
+    [Theory]
+    [InlineData("", 404)]
+    [InlineData("Missing key name", 400)]
+    [InlineData("""[{"Key":"p","Flags":0,"Value":null,"ModifyIndex":5}]""", 200)]
+    public async Task The_answer_of_an_older_server_is_not_taken_for_a_history(string body, int status)
+    {
+        await using var agent = new FakeAgent();
+        agent.Answer("GET /v1/kv/p", body, status);
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address));
+
+        Assert.Equal(1, await console.RunAsync("kv", "history", "p"));
+        Assert.Contains("cannot list deleted keys", console.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(new string[0], "Error! Missing DATA argument\n")]
     [InlineData(new[] { "" }, "Error! Empty DATA argument\n")]

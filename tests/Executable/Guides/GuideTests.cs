@@ -21,7 +21,8 @@ public static class GuideTests
             .Where(static path => Path.GetFileName(path)
                 is not ("concepts.md" or "operating.md" or "nomad.md" or "production.md" or "containers.md" or "windows.md"
                     or "moving.md" or "ansible.md" or "kubernetes.md" or "kubernetes-mesh.md" or "programs.md"))
-            .Select(Relative).Append("README.md").Where((_, number) => number % 3 == part),
+            .Select(Relative).Append("README.md").Append("api/Guides/runbooks/deleted-keys.md")
+            .Where((_, number) => number % 3 == part),
     ];
 
     // The rows of one class run one after another, so three classes share the pages.

@@ -1,12 +1,20 @@
+using System.Globalization;
 using System.Text.Json;
+using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Kv;
 
 /// <summary>kv export (cli 8.10).</summary>
-internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server | ClientFlagGroups.Namespace)
+internal sealed class KvExportCommand : ClientCommand
 {
+    private readonly UintFlag _at;
+
+    /// <summary>Declares the flags.</summary>
+    public KvExportCommand() : base(ClientFlagGroups.Server | ClientFlagGroups.Namespace) =>
+        _at = Declare(new UintFlag("at", "Prints the entries as they were at this index. \"kv history\" has the indexes before deletes."));
+
     /// <inheritdoc/>
     public override string Usage => "kv export [options] [PREFIX]";
 
@@ -25,11 +33,15 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
         var io = call.Io;
         call.RequireAtMost(1, "Error! ");
         using var client = Connect(call);
+        var at = _at.IsSet(call.Flags) ? _at.Get(call.Flags).ToString(CultureInfo.InvariantCulture) : null;
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
-        var answer = await client.GetAsync(new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
+        var query = new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithOptional("at", at);
+        var answer = await client.GetAsync(query.WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         using var json = answer.IsNotFound ? null : answer.RequireJson("Error querying Consul agent");
         if (json is { RootElement.ValueKind: not JsonValueKind.Array })
             return io.Fail("Error querying Consul agent: the answer is no list of keys");
+        if (answer.IsIncomplete)
+            io.Error.WriteLine($"Warning: This export may be incomplete: the history cannot tell every key of index {at}. A backup may.");
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
         io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer => writer.ObjectList(pairs, pair =>
         {

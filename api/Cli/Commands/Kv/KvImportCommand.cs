@@ -8,11 +8,15 @@ namespace Praetor.Api.Cli.Commands.Kv;
 /// <summary>kv import (cli 8.10).</summary>
 internal sealed class KvImportCommand : ClientCommand
 {
+    private readonly BoolFlag _createOnly;
     private readonly StringFlag _prefix;
 
     /// <summary>Declares the flags.</summary>
-    public KvImportCommand() : base(ClientFlagGroups.Server | ClientFlagGroups.Namespace) =>
+    public KvImportCommand() : base(ClientFlagGroups.Server | ClientFlagGroups.Namespace)
+    {
+        _createOnly = Declare(new BoolFlag("create-only", "Skips the keys that exist, which are otherwise overwritten."));
         _prefix = Declare(new StringFlag("prefix", "Put before each key."));
+    }
 
     /// <inheritdoc/>
     public override string Usage => "kv import [DATA]";
@@ -37,22 +41,29 @@ internal sealed class KvImportCommand : ClientCommand
         var data = TextArgument.Read(call.Arguments[0], io, "Error! ");
         using var client = Connect(call);
         var entries = Read(data);
-        int done = 0;
+        bool createOnly = _createOnly.Get(call.Flags);
+        int done = 0, skipped = 0;
         using var progress = new Progress(call.Io, () => $"Importing: {done} of {entries.Count} keys");
         foreach (var (key, flags, value) in entries)
         {
             if (!TryDecode(value, out var bytes))
                 throw new CliFailure($"Error base 64 decoding value for key {key}: illegal base64 data");
             var target = KvCommands.Join(_prefix.Get(call.Flags), key);
-            var query = new ApiQuery(KvCommands.PathOf(target));
+            var query = new ApiQuery(KvCommands.PathOf(target)).WithOptional("cas", createOnly ? "0" : null);
             if (flags != 0)
                 query.With("flags", flags.ToString(System.Globalization.CultureInfo.InvariantCulture));
             var answer = await client.PutAsync(query, bytes, cancellation).ConfigureAwait(false);
             answer.Require($"Error! Failed writing data for key {target}");
             done++;
-            progress.WriteLine($"Imported: {target}");
+            bool isSkipped = createOnly && !answer.IsTrue;
+            if (isSkipped)
+                skipped++;
+            progress.WriteLine(isSkipped ? $"Skipped: {target}" : $"Imported: {target}");
         }
 
+        progress.Dispose();
+        if (skipped > 0)
+            io.Error.WriteLine($"Keys that exist were left as they are: {skipped} of {entries.Count}");
         return ExitCode.Success;
     }
 

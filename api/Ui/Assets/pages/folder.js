@@ -60,12 +60,22 @@ export async function remove(folder) {
   return !!(await attempt(() => download(folder)) && await attempt(() => del(path), `${folder} is deleted.`));
 }
 
-/** Sends writes in transactions that are small enough. Each happens whole or not at all. */
-async function inTransactions(writes, afterEach = () => {}) {
+/** Sends writes in transactions that are small enough. Each happens whole or not at all. `orElse` gets those of a refused one. */
+export async function inTransactions(writes, afterEach = () => {}, orElse) {
   // The person can choose another datacenter meanwhile.
   const path = `txn?dc=${datacenter.name}`;
   let batch = [], size = 0;
-  const send = async () => { if (batch.length) await put(path, batch.flat()); afterEach(batch.length); batch = []; size = 0; };
+  async function send() {
+    try {
+      if (batch.length) await put(path, batch.flat());
+      afterEach(batch.length);
+    } catch (failure) {
+      if (!orElse || ![403, 409, 413].includes(failure.status)) throw failure;
+      await orElse(batch.flat());
+    }
+    batch = [];
+    size = 0;
+  }
   for await (const operations of writes) {
     const characters = operations.reduce((sum, { KV }) => sum + (KV.Value?.length ?? 0), 0);
     if (batch.length === mostKeys || size + characters > mostCharacters) await send();

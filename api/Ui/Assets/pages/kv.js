@@ -5,15 +5,18 @@ import { attempt, show } from '../core/dialog.js';
 import { bytes, bytesOf, number, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
 import { empty, hiddenNotice, Reading, toKey } from '../core/parts.js';
-import { go, link, linkWith } from '../core/router.js';
+import { go, keep, kept, link, linkWith } from '../core/router.js';
 import { redraw } from '../core/store.js';
 import { column, Table } from '../core/table.js';
+import { deletedList, readDeleted } from './deleted.js';
 import { download, entriesOf, move, remove, removeRows, upload } from './folder.js';
 
 const step = 500;
 /** The rows of the open folder, and how many pages of them are wanted. */
 let level, pages;
 let found = null;
+/** The same for its deleted keys. They are read when they are first shown. */
+let deleted, deletedPages;
 /** The key whose value is shown beside the list. */
 let chosen = null;
 let abort = new AbortController();
@@ -107,6 +110,28 @@ async function more(place) {
     <footer>${folder ? html`<button type="button" class="danger" @click=${async () => { close(); if (await remove(folder)) go(toFolder(folder.replace(/[^/]+\/$/, ''))); }}>Delete this folder</button>` : ''}<button type="button" autofocus @click=${() => close()}>Close</button></footer>`);
 }
 
+/** The deleted keys of the folder, or `none` if it has none. */
+function deletedOr(none, place, index) {
+  const folder = folderOf(place), loadMore = () => { deletedPages++; deleted.start(); };
+  deleted ??= new Reading(() => readDeleted(folder, deletedPages, place.signal), redraw);
+  if (deleted.follow({ index }).failure && !kept('deleted')) return none;
+  return deleted.view('deleted keys', answer => answer.rows.length ? deletedList(folder, answer, loadMore) : none);
+}
+
+const noKeys = folder => empty('There are no keys here.', `praetor kv put ${quote(`${folder}name`)} value`, 'key');
+
+const deletedButton = () => html`<button type="button" aria-pressed=${String(!!kept('deleted'))}
+  @click=${() => { keep({ deleted: kept('deleted') ? '' : '1' }); redraw(); }}>Deleted keys</button>`;
+
+function content(place, index) {
+  const folder = folderOf(place), loadMore = () => { pages++; level.start(); };
+  if (found?.isDone) return found.view('keys', answer => results(folder, answer));
+  if (kept('deleted')) return deletedOr(empty('The history has no deleted key here.', '', 'key'), place, index);
+  return level.view('keys', ({ rows, more: hasMore, hasHidden }) => !rows.length ? deletedOr(noKeys(folder), place, index)
+    : html`<div class="split"><div>${table.set(rows)}</div>${chosen ? beside({ index }) : ''}</div>${hasHidden ? hiddenNotice('key') : ''}
+      ${hasMore ? html`<p><button type="button" @click=${loadMore}>More than ${number(rows.length)}: load more</button></p>` : ''}`);
+}
+
 export const page = {
   isFull: true,
   topics: place => [`kv:${folderOf(place)}`],
@@ -114,6 +139,7 @@ export const page = {
   enter: place => {
     abort.abort();
     [found, chosen, level, pages] = [null, null, null, 1];
+    [deleted, deletedPages] = [null, 1];
     level = new Reading(() => readLevel(place, level?.value), redraw);
   },
   view: place => {
@@ -123,10 +149,9 @@ export const page = {
     return html`<div class="title"><h1>${crumbs(folder)}</h1>
         <input type="search" aria-label="Find keys" placeholder="Find keys below: words in any order" size="36" @input=${event => search(place, event.target.value, event.target.closest('.title').querySelector('[type=checkbox]').checked)}>
         <label><input type="checkbox" @change=${event => search(place, event.target.closest('.title').querySelector('[type=search]').value, event.target.checked)}>in values</label>
-        <span class="gap"></span><a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
-      ${found?.isDone ? found.view('keys', answer => results(folder, answer)) : level.view('keys', ({ rows, more: hasMore, hasHidden }) => !rows.length ? empty('There are no keys here.', `praetor kv put ${quote(`${folder}name`)} value`, 'key')
-        : html`<div class="split"><div>${table.set(rows)}</div>${chosen ? beside({ index }) : ''}</div>${hasHidden ? hiddenNotice('key') : ''}
-          ${hasMore ? html`<p><button type="button" @click=${() => { pages++; level.start(); }}>More than ${number(rows.length)}: load more</button></p>` : ''}`)}
+        <span class="gap"></span>${deletedButton()}
+        <a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
+      ${content(place, index)}
       ${level.failure?.status === 403 ? byName(folder) : ''}`;
   },
 };

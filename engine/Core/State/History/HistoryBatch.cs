@@ -19,7 +19,7 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
     public bool IsOn => _maxBytes > 0;
 
     /// <summary>Longest large value that is kept.</summary>
-    public long MaxValueBytes => _maxBytes / 16;
+    public long MaxValueBytes => HistoryTable.MaxValueBytes(_maxBytes);
 
     private OrderedIndexBatch<KeptVersions> Versions => _versions ??= table.Versions.Begin();
 

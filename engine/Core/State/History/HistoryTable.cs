@@ -1,6 +1,8 @@
+using System.Buffers.Binary;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State.History;
 
@@ -27,6 +29,17 @@ public sealed class HistoryTable
     /// <summary>Limit for <see cref="Bytes"/>; 0 if no history is kept.</summary>
     public long MaxBytes { get; }
 
+    /// <summary>No version that ended after this index was dropped for lack of room. <see cref="long.MaxValue"/> if none is kept.</summary>
+    public long OldestIndex
+    {
+        get
+        {
+            foreach ((ReadOnlyMemory<byte> age, _) in ByAge.Scan([]))
+                return BinaryPrimitives.ReadInt64BigEndian(age.Span);
+            return long.MaxValue;
+        }
+    }
+
     /// <summary>True if a history is kept.</summary>
     internal bool IsOn => MaxBytes > 0;
 
@@ -50,26 +63,17 @@ public sealed class HistoryTable
     /// <returns>False if the history does not go back that far.</returns>
     public bool TryFind(KvTable now, ReadOnlySpan<byte> key, long index, out KvEntry? entry)
     {
-        bool isSince = false;
-        foreach (PastValue past in OfKey(key))
-        {
-            if (index < past.Index)
-            {
-                entry = index >= past.Entry.CreateIndex ? past.Entry : null;
-                return isSince || index >= past.Entry.ModifyIndex;
-            }
-
-            isSince = true;
-        }
-
-        now.TryGet(key, out entry);
-        if (entry is null)
-            return isSince;
-        isSince |= index >= entry.ModifyIndex;
-        if (index < entry.CreateIndex)
-            entry = null;
-        return isSince;
+        now.TryGet(key, out KvEntry? current);
+        KeyThen then = KeyThen.At(index, current, Of(HistoryKey.OfKey(key)));
+        entry = then.Entry;
+        return then.Past is KeyPast.Kept or KeyPast.Missing;
     }
+
+    /// <summary>Longest large value that a history of some size keeps.</summary>
+    internal static long MaxValueBytes(long maxBytes) => maxBytes / 16;
+
+    /// <summary>True if no value up to this length is too long for the history.</summary>
+    internal bool KeepsValuesOf(long bytes) => bytes <= Math.Max(UploadLimits.SmallValueBytes, MaxValueBytes(MaxBytes));
 
     private PastVersion[] Of(byte[] key) => Versions.TryGet(key, out KeptVersions? versions) ? versions.All : [];
 }

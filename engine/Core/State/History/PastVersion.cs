@@ -21,9 +21,12 @@ public abstract record PastVersion(long Index, Writer Writer)
 /// <param name="Writer">Who wrote that, and when.</param>
 public sealed record PastValue(KvEntry Entry, long Index, Writer Writer) : PastVersion(Index, Writer)
 {
+    /// <summary>How many former values are kept of one key.</summary>
+    internal const int KeptCount = 10;
+
     internal override int ContentBytes => Entry.ValueLength;
 
-    internal override int MaxCount => 10;
+    internal override int MaxCount => KeptCount;
 
     /// <summary>True if the key was deleted and not replaced.</summary>
     /// <param name="next">What came after; null if the key is missing.</param>

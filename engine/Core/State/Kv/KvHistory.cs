@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using Praetor.Core.Codec;
+using System.Runtime.CompilerServices;
+using Praetor.Core.Mvcc;
+using Praetor.Core.State.History;
 
 namespace Praetor.Core.State.Kv;
 
@@ -76,40 +78,24 @@ public sealed class KvHistory
         return entry is not null;
     }
 
-    /// <summary>Returns the entries with a prefix at an available index, sorted by key, beginning with a key.</summary>
-    public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> Scan(byte[] prefix, byte[] from, long index) =>
-        _purges.Length == 0 ? ScanAll(prefix, from, index) : ScanAll(prefix, from, index).Where(pair => !IsPurged(pair.Key.Span, index));
-
-    private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> ScanAll(byte[] prefix, byte[] from, long index)
+    /// <summary>Walks through the entries with a prefix at an available index, beginning with a key.</summary>
+    public PastScan<KeyThen> Scan(byte[] prefix, byte[] from, long index)
     {
         (KvTable keys, IReadOnlyList<KvChange> after) = At(index);
-        var changed = new SortedDictionary<byte[], KvEntry?>(BytesComparer.Instance);
+        OrderedIndexBatch<StrongBox<KvEntry?>> changed = OrderedIndex<StrongBox<KvEntry?>>.Empty.Begin();
         foreach (KvChange change in after)
         {
-            if (change.Key.AsSpan().StartsWith(prefix) && BytesComparer.Instance.Compare(change.Key, from) >= 0)
-                changed[change.Key] = change.Entry;
+            if (change.Key.AsSpan().StartsWith(prefix))
+                changed.Set(change.Key, new StrongBox<KvEntry?>(change.Entry));
         }
 
-        using IEnumerator<KeyValuePair<byte[], KvEntry?>> next = changed.GetEnumerator();
-        bool more = next.MoveNext();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> kept in keys.ScanFrom(prefix, from))
-        {
-            int order = 1;
-            for (; more && (order = next.Current.Key.AsSpan().SequenceCompareTo(kept.Key.Span)) < 0; more = next.MoveNext())
-            {
-                if (next.Current.Value is { } added)
-                    yield return KeyValuePair.Create<ReadOnlyMemory<byte>, KvEntry>(next.Current.Key, added);
-            }
+        OrderedIndexScan<StrongBox<KvEntry?>> changes = changed.Commit().ScanFrom(prefix, from);
+        return new MergedScan<StrongBox<KvEntry?>, KeyThen>(keys.ScanFrom(prefix, from), changes, tag: [], Judge);
 
-            // Skip a key that was written since; its change follows next.
-            if (!more || order != 0)
-                yield return kept;
-        }
-
-        for (; more; more = next.MoveNext())
+        KeyThen? Judge(ReadOnlySpan<byte> key, KvEntry? kept, StrongBox<KvEntry?>? written)
         {
-            if (next.Current.Value is { } added)
-                yield return KeyValuePair.Create<ReadOnlyMemory<byte>, KvEntry>(next.Current.Key, added);
+            KvEntry? entry = written is null ? kept : written.Value;
+            return entry is null || IsPurged(key, index) ? null : new KeyThen(KeyPast.Kept, entry);
         }
     }
 
