@@ -43,6 +43,25 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     });
 
     [Fact]
+    public Task Deleted_keys_come_back_as_far_as_the_token_may_write_them() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        const string Secret = "44444444-4444-4444-4444-444444444444";
+        const string Rules = """key_prefix "mix/" { policy = "write" } key "mix/r" { policy = "read" } key "mix/x" { policy = "deny" }""";
+        await agent.PutAsync("acl/policy", $$"""{"Name": "mix", "Rules": {{DevAgent.TextOf(Rules)}}}""");
+        await agent.PutAsync("acl/token", $$"""{"SecretID": "{{Secret}}", "Description": "mixer", "Policies": [{"Name": "mix"}]}""");
+        await Task.WhenAll(agent.PutAsync("kv/mix/r"), agent.PutAsync("kv/mix/w"), agent.PutAsync("kv/mix/x"));
+        await agent.DeleteAsync("kv/mix/?recurse");
+        await person.OpenAsync("");
+        await person.SignInAsync(Secret);
+        await person.SeeAsync("mixer");
+        await person.GoAsync("dc1/kv/mix/");
+        await person.ClickAsync("Bring back all");
+        await person.ClickAsync("Bring back 2 keys");
+        await person.SeeAsync("1 key brought back. Refused: mix/r. Permission denied");
+        Assert.DoesNotContain("mix/x", await person.TextAsync(), StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task A_key_that_may_not_be_listed_is_opened_by_its_name_and_is_not_among_the_changes() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await agent.PutAsync("kv/known/name", "its value");

@@ -31,7 +31,7 @@ internal static class KvDeletedGet
         using StreamedJson body = request.StreamJson();
         body.Json.BeginArray();
         PastScan<KeyDeletion> keys = PastKeys.Deleted(root, page.Prefix, page.From);
-        long oldest = root.History.OldestIndex;
+        long wholeSince = root.History.WholeSince;
         for (int count = 0; count < page.Limit && visible.MoveNext(keys); count++)
         {
             PastValue deleted = keys.Row.Value;
@@ -39,7 +39,7 @@ internal static class KvDeletedGet
             if (keys.Row.ExistsAgain)
                 body.Json.Member("Exists"u8, true);
             // The history drops the oldest versions first, so only its oldest deletion can have lost keys.
-            if (deleted.Index <= oldest)
+            if (deleted.Index <= wholeSince)
                 body.Json.Member("Incomplete"u8, true);
             if (hasValues)
             {

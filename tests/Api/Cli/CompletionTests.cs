@@ -11,7 +11,7 @@ public sealed class CompletionTests : IDisposable
 
     [Theory]
     [InlineData("consul m", "maint members migrate monitor move")]
-    [InlineData("consul kv ", "delete export get import put")]
+    [InlineData("consul kv ", "delete export get history import put")]
     [InlineData("consul kv g", "get")]
     [InlineData("consul operator raft ", "list-peers remove-peer transfer-leader")]
     [InlineData("consul kv get -rec", "-recurse")]

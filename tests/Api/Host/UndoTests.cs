@@ -12,6 +12,7 @@ public sealed class UndoTests
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1);
         HostedAgent client = cluster.Agents[1];
         await client.SendAsync("PUT", "/v1/kv/shop/binary?flags=18446744073709551615", [0, 255, 128]);
+        await client.SendAsync("PUT", "/v1/kv/shop/color", "first");
         await client.SendAsync("PUT", "/v1/kv/shop/color", "old");
         await client.SendAsync("DELETE", "/v1/kv/shop/?recurse");
         await client.SendAsync("PUT", "/v1/kv/shop/color", "newer");

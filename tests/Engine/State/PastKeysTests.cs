@@ -13,12 +13,7 @@ public class PastKeysTests
 {
     private readonly StateHarness _state = new();
 
-    public PastKeysTests()
-    {
-        Limit(64 << 20);
-        // As the check of a server does in a cluster.
-        _state.Register(StateHarness.Node("n") with { Checks = [StateHarness.Check("c", "passing")] });
-    }
+    public PastKeysTests() => Limit(64 << 20);
 
     [Theory]
     [InlineData(1, 3_000)]
@@ -60,15 +55,21 @@ public class PastKeysTests
     }
 
     [Fact]
-    public void A_deleted_prefix_is_listed_after_a_snapshot_was_loaded()
+    public void The_first_delete_of_a_cluster_is_complete() => Assert.True(AreAllMet("shop/", PutAndDelete("shop/", 3)));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_snapshot_was_loaded_a_deleted_prefix_is_listed_and_an_older_version_proves_it_complete(bool hasOlder)
     {
+        PutAndDelete("older/", hasOlder ? 1 : 0);
         long before = PutAndDelete("shop/", 3);
         using var heap = new MemoryRecordHeap();
 
         StateRoot root = StateHarness.Restored(new MemoryStream(_state.Snapshot()), heap).Root;
 
         Assert.Equal(["shop/0", "shop/1", "shop/2"], RowsOf(At(root, "shop/", before)).Select(static row => row.Key));
-        Assert.True(PastKeys.AreAllMet(root, "shop/"u8.ToArray(), before, 0));
+        Assert.Equal(hasOlder, PastKeys.AreAllMet(root, "shop/"u8.ToArray(), before, 0));
     }
 
     [Fact]

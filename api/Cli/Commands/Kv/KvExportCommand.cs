@@ -40,8 +40,6 @@ internal sealed class KvExportCommand : ClientCommand
         using var json = answer.IsNotFound ? null : answer.RequireJson("Error querying Consul agent");
         if (json is { RootElement.ValueKind: not JsonValueKind.Array })
             return io.Fail("Error querying Consul agent: the answer is no list of keys");
-        if (answer.IsIncomplete)
-            io.Error.WriteLine($"Warning: This export may be incomplete: the history cannot tell every key of index {at}. A backup may.");
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
         io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer => writer.ObjectList(pairs, pair =>
         {
@@ -50,6 +48,8 @@ internal sealed class KvExportCommand : ClientCommand
             writer.Raw(System.Text.Encoding.ASCII.GetBytes(pair.Flags));
             writer.Member("value"u8, Convert.ToBase64String(pair.Value));
         })), "\t"));
+        if (answer.IsIncomplete)
+            io.Error.WriteLine($"Warning: This export may be incomplete: the history may have lost keys of index {at}. Check a backup.");
         return ExitCode.Success;
     }
 }

@@ -41,9 +41,10 @@ internal sealed class KvImportCommand : ClientCommand
         var data = TextArgument.Read(call.Arguments[0], io, "Error! ");
         using var client = Connect(call);
         var entries = Read(data);
-        bool createOnly = _createOnly.Get(call.Flags);
-        int done = 0, skipped = 0;
+        int done = 0;
         using var progress = new Progress(call.Io, () => $"Importing: {done} of {entries.Count} keys");
+        bool createOnly = _createOnly.Get(call.Flags);
+        int skipped = 0;
         foreach (var (key, flags, value) in entries)
         {
             if (!TryDecode(value, out var bytes))

@@ -14,6 +14,7 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
     private OrderedIndexBatch<byte>? _byAge;
     private long _bytes = table.Bytes;
     private long _maxBytes = table.MaxBytes;
+    private long _wholeSince = table.SeenWholeSince;
 
     /// <summary>True if a history is kept.</summary>
     public bool IsOn => _maxBytes > 0;
@@ -25,7 +26,10 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
 
     private OrderedIndexBatch<byte> ByAge => _byAge ??= table.ByAge.Begin();
 
-    public HistoryTable Commit() => new(_versions?.Commit() ?? table.Versions, _byAge?.Commit() ?? table.ByAge, _bytes, _maxBytes);
+    public HistoryTable Commit() => new(_versions?.Commit() ?? table.Versions, _byAge?.Commit() ?? table.ByAge, _bytes, _maxBytes)
+    {
+        SeenWholeSince = IsOn ? _wholeSince : long.MaxValue,
+    };
 
     /// <summary>Adds the newest version of something, and drops the oldest ones that exceed a limit.</summary>
     /// <param name="key">See <see cref="HistoryKey"/>.</param>
@@ -58,6 +62,9 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
         DropOldest();
     }
 
+    /// <summary>Notes the index at which the history was turned on or loaded. What it lost before is unknown.</summary>
+    public void BeginAt(long index) => _wholeSince = index;
+
     /// <summary>Drops everything about one key, or about all with a prefix.</summary>
     public void Forget(byte[] key, bool isPrefix)
     {
@@ -84,6 +91,7 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
             ByAge.Remove(AgeOf(key, known!.Place));
             if (known.Place == known.All[0].Index)
             {
+                _wholeSince = Math.Max(_wholeSince, known.Place);
                 Dropped(key, known.All[0]);
                 Keep(key, known.All[1..]);
             }

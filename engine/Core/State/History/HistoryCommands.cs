@@ -17,6 +17,8 @@ public sealed record LimitHistory(long MaxBytes) : ICommand<LimitHistory>
 
     public CommandResult Apply(long index, StateBatch state)
     {
+        if (!state.History.IsOn)
+            state.History.BeginAt(index);
         state.History.Limit(MaxBytes);
         return new CommandResult(index, CommandOutcome.Applied);
     }

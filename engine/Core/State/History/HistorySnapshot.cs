@@ -10,7 +10,7 @@ internal sealed class HistorySnapshot : ISnapshotTable
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.HistoryLimit, static (ref from, state) => state.History.Limit(from.Int()), Level: FeatureLevel.History),
+        new(SnapshotTag.HistoryLimit, RestoreLimit, Level: FeatureLevel.History),
         new(SnapshotTag.PastValue, RestoreValue, "KVSHistory", FeatureLevel.History),
         new(SnapshotTag.PastStatus, RestoreStatus, "CheckHistory", FeatureLevel.History),
     ];
@@ -66,6 +66,12 @@ internal sealed class HistorySnapshot : ISnapshotTable
         record.Bool(entry.Writer.IsKnown);
         KvSnapshot.WriteFields(record, entry);
         to.EndWith(entry.Version, entry.ValueLength, entry.ValueSum, value.Span);
+    }
+
+    private static void RestoreLimit(ref FieldReader from, StateBatch state)
+    {
+        state.History.BeginAt(state.Root.ClientIndex);
+        state.History.Limit(from.Int());
     }
 
     private static void RestoreValue(ref FieldReader from, StateBatch state)

@@ -29,16 +29,19 @@ public sealed class HistoryTable
     /// <summary>Limit for <see cref="Bytes"/>; 0 if no history is kept.</summary>
     public long MaxBytes { get; }
 
-    /// <summary>No version that ended after this index was dropped for lack of room. <see cref="long.MaxValue"/> if none is kept.</summary>
-    public long OldestIndex
+    /// <summary>No version that ended after this index was lost for lack of room. The oldest ones are dropped first.</summary>
+    public long WholeSince
     {
         get
         {
             foreach ((ReadOnlyMemory<byte> age, _) in ByAge.Scan([]))
-                return BinaryPrimitives.ReadInt64BigEndian(age.Span);
-            return long.MaxValue;
+                return Math.Min(SeenWholeSince, BinaryPrimitives.ReadInt64BigEndian(age.Span));
+            return SeenWholeSince;
         }
     }
+
+    /// <summary>The same, as far as this server has seen it while applying. It is not stored, so it must decide no write.</summary>
+    internal long SeenWholeSince { get; init; } = long.MaxValue;
 
     /// <summary>True if a history is kept.</summary>
     internal bool IsOn => MaxBytes > 0;

@@ -27,8 +27,8 @@ public static class PastKeys
         });
 
     /// <summary>
-    /// True if <see cref="At"/> meets every key that a prefix had at an index. The state does not note what it drops, so this needs a
-    /// proof: nothing has changed since, or an older version is still kept.
+    /// True if <see cref="At"/> meets every key that a prefix had at an index. That needs a proof: the prefix has not changed since,
+    /// or the history has lost nothing since.
     /// </summary>
     /// <param name="root">The state.</param>
     /// <param name="prefix">The prefix.</param>
@@ -39,7 +39,7 @@ public static class PastKeys
         // A restore has replaced the history with that of its archive.
         if (index < root.RestoredAt)
             return false;
-        return index >= root.Kv.PrefixIndex(prefix) || (index >= root.History.OldestIndex && root.History.KeepsValuesOf(maxValueBytes));
+        return index >= root.Kv.PrefixIndex(prefix) || (index >= root.History.WholeSince && root.History.KeepsValuesOf(maxValueBytes));
     }
 
     private static KeyDeletion? LastDeletion(KvEntry? now, PastVersion[] versions)

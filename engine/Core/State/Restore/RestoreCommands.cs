@@ -108,6 +108,7 @@ public sealed partial record CommitRestore([Field(1)] string Id, [Field(2)] long
             CertificateAuthority = staged.Root.CertificateAuthority.RestoredOver(before.CertificateAuthority),
         });
         state.Root = state.Root with { RestoredAt = logIndex + state.Root.IndexOffset };
+        state.History.BeginAt(state.Root.RestoredAt);
         state.History.Limit(before.History.MaxBytes);
         return new CommandResult(index, CommandOutcome.Applied);
     }
