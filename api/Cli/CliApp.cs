@@ -135,9 +135,18 @@ public static class CliApp
 
     private static async Task<int> InvokeAsync(CliCommand command, CliCall call, CancellationToken cancellation)
     {
+        foreach (CliFlag flag in command.Flags)
+        {
+            if (flag.DropsValues(call.Flags) && !command.Overridable.Contains(flag))
+                call.Warn($"-{flag.Name} is given several times, and only its last value counts");
+        }
+
         try
         {
-            return await command.RunAsync(call, cancellation).ConfigureAwait(false);
+            int code = await command.RunAsync(call, cancellation).ConfigureAwait(false);
+            if (code == ExitCode.Success)
+                command.WarnOfUnused(call);
+            return code;
         }
         catch (CliFailure failure)
         {
@@ -146,6 +155,10 @@ public static class CliApp
             else
                 call.Io.Fail(failure.Message);
             return command.FailureCode;
+        }
+        finally
+        {
+            call.LastWords.ForEach(call.Io.Error.WriteLine);
         }
     }
 }

@@ -10,6 +10,41 @@ namespace Praetor.Api.Cli;
 /// <param name="Io">Streams and environment.</param>
 public sealed record CliCall(ParseResult Flags, IReadOnlyList<string> Arguments, CliIo Io)
 {
+    private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
+
+    /// <summary>Lines for standard error when the command has ended, where a long result cannot push them out of sight.</summary>
+    public List<string> LastWords { get; } = [];
+
+    /// <summary>Writes a warning to standard error; only once, because a command may repeat its work (cli 5.1).</summary>
+    public void Warn(string line)
+    {
+        if (_warnings.Add(line))
+            Io.Error.WriteLine($"Warning: {CliOutput.Plain(line)}");
+    }
+
+    /// <summary>Warns of those flags that were given, if they have no effect.</summary>
+    /// <param name="applies">True if they have none.</param>
+    /// <param name="when">Ends the sentence, such as <c>" without -cas"</c>.</param>
+    /// <param name="flags">The flags.</param>
+    public void NoEffect(bool applies, string when, params CliFlag[] flags)
+    {
+        foreach (CliFlag flag in flags)
+        {
+            if (applies && flag.IsSet(Flags))
+                Warn($"-{flag.Name} has no effect{when}");
+        }
+    }
+
+    /// <summary>Warns of the words of a command that takes none, but never refused them. None is shown: it may be a secret.</summary>
+    public void IgnoreArguments()
+    {
+        if (Arguments.Count == 0)
+            return;
+        string words = Arguments.Count == 1 ? "word" : $"{Arguments.Count} words";
+        string flags = Arguments.Any(static word => word is ['-', _, ..]) ? ", also the flags among them" : "";
+        Warn($"this command takes no arguments, and ignores the last {words}{flags}");
+    }
+
     /// <summary>Says what is wrong and, after an empty line, how the command is meant; returns the exit code.</summary>
     public int FailWithHelp(CliCommand command, string message)
     {
@@ -74,6 +109,14 @@ public abstract class CliCommand
 
     /// <summary>Exit code after a <see cref="CliFailure"/>.</summary>
     public virtual int FailureCode => ExitCode.Failure;
+
+    /// <summary>Flags that a wrapper sets and its user overrides, so that a second value is no mistake.</summary>
+    public virtual IReadOnlyList<CliFlag> Overridable => [];
+
+    /// <summary>After a success, warns of what was given and has turned out to have no effect.</summary>
+    public virtual void WarnOfUnused(CliCall call)
+    {
+    }
 
     /// <summary>Runs the command and returns the exit code.</summary>
     public abstract Task<int> RunAsync(CliCall call, CancellationToken cancellation);

@@ -40,6 +40,8 @@ public sealed class ClientFlags
     private readonly BoolFlag? _stale;
     private readonly StringFlag? _namespace;
     private readonly StringFlag? _partition;
+    private bool _isResolved;
+    private bool _isStaleUsed;
 
     /// <summary>Makes the flags of the given groups.</summary>
     public ClientFlags(ClientFlagGroups groups)
@@ -68,7 +70,39 @@ public sealed class ClientFlags
     public IReadOnlyList<CliFlag> All => _all;
 
     /// <summary>True if -stale was given and set.</summary>
-    public bool IsStale(ParseResult flags) => _stale?.Get(flags) == true;
+    public bool IsStale(ParseResult flags) => UseStale()?.Get(flags) == true;
+
+    /// <summary>Returns -stale, and notes that the command obeys it.</summary>
+    public BoolFlag? UseStale()
+    {
+        _isStaleUsed = true;
+        return _stale;
+    }
+
+    /// <summary>Warns of -stale if the command has asked an agent without looking at it.</summary>
+    public void WarnOfUnusedStale(CliCall call)
+    {
+        if (_isResolved && !_isStaleUsed && _stale?.Get(call.Flags) == true)
+            call.Warn("-stale has no effect on this command");
+    }
+
+    /// <summary>Warns of -datacenter, for a request that the asked agent answers itself.</summary>
+    public void WarnOfDatacenter(CliCall call)
+    {
+        if (Datacenter(call.Flags).Length > 0)
+            call.Warn("-datacenter has no effect: this concerns only the agent of -http-addr");
+    }
+
+    /// <summary>Warns of the flags for TLS, for an address without it.</summary>
+    public void WarnOfTls(CliCall call) =>
+        call.NoEffect(true, ", because the agent's address has no https://", _caFile, _caPath, _clientCert, _clientKey, _tlsServerName);
+
+    /// <summary>Warns of the flags for a token that the settings do not hold.</summary>
+    public void WarnOfToken(CliCall call, bool withToken, ClientSettings settings)
+    {
+        call.NoEffect(!withToken, " on this command", _token, _tokenFile);
+        call.NoEffect(withToken && Flag(call, _token) is { } given && given != settings.Token, " beside -token-file", _token);
+    }
 
     /// <summary>The value of -datacenter; empty if it was not given.</summary>
     public string Datacenter(ParseResult flags) => _datacenter?.Get(flags) ?? "";
@@ -78,6 +112,7 @@ public sealed class ClientFlags
     public string? Resolve(CliCall call, bool withToken, out ClientSettings settings)
     {
         var io = call.Io;
+        _isResolved = true;
         settings = new ClientSettings
         {
             Address = Flag(call, _address) ?? io.Environment("CONSUL_HTTP_ADDR") ?? ClientSettings.DefaultAddress,

@@ -47,9 +47,9 @@ public static class ConfigLoader
     }
 
     /// <summary>Reads only the stanza kubernetes, for a sync without an agent. Returns null or the error.</summary>
-    public static string? LoadKubernetes(ConfigInput input, out KubernetesSettings settings)
+    public static string? LoadKubernetes(ConfigInput input, ConfigWarnings warnings, out KubernetesSettings settings)
     {
-        string? error = ConfigSources.Merge(input, [], out ConfigValue merged);
+        string? error = ConfigSources.Merge(input with { UsedKeys = ["kubernetes"] }, warnings, out ConfigValue merged);
         var keys = new ConfigReader(merged, devMode: false, new HostFacts("", static () => []), []);
         settings = new KubernetesSettings(keys);
         return error ?? (keys.Errors.Count > 0 ? MultiError.Of(keys.Errors) : null);

@@ -15,6 +15,9 @@ namespace Praetor.Api.Config;
 /// </summary>
 internal sealed class ConfigRules(AgentConfig config)
 {
+    /// <summary>The first error of files that are only a part of a configuration.</summary>
+    public const string NoDataDirectory = "data_dir cannot be empty";
+
     private const int SupportedRaftProtocol = 3;
     private const int MaxLabelLength = 63;
     private const int MaxDatacenterNames = 256;
@@ -26,7 +29,8 @@ internal sealed class ConfigRules(AgentConfig config)
     public static string? CheckKeys(ConfigReader keys) => First(KeyErrors(keys));
 
     /// <summary>-dev needs no data directory.</summary>
-    public static string? CheckDataDirectoryGiven(ConfigReader keys) => !keys.DevMode && keys.Text("data_dir").Length == 0 ? "data_dir cannot be empty" : null;
+    public static string? CheckDataDirectoryGiven(ConfigReader keys) =>
+        !keys.DevMode && keys.Text("data_dir").Length == 0 ? NoDataDirectory : null;
 
     /// <summary>Reports unknown modes with the other bad values.</summary>
     public void ReportModes()

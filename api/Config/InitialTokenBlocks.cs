@@ -23,6 +23,8 @@ internal static class InitialTokenBlocks
                 block.Find("name")?.AsString ?? "", block.Find("secret")?.AsString ?? "", block.Find("rules")?.AsString);
             if (ProblemOf(token, block.Find("management")?.AsBool ?? false, tokens, keys) is { } problem)
                 keys.Report($"{Key}[{tokens.Count}]: {problem}");
+            foreach (string ignored in AclRules.IgnoredIn(token.Rules ?? ""))
+                keys.Warnings.Advise($"{Key}[{tokens.Count}].rules: {ignored}");
             tokens.Add(token);
         }
 

@@ -41,6 +41,9 @@ internal sealed class AgentCommand : CliCommand
     /// <inheritdoc/>
     public override string? FlagErrorTrailer(string error) => $"{ErrorPrefix}error parsing flags: {error}";
 
+    /// <inheritdoc/>
+    public override IReadOnlyList<CliFlag> Overridable => Flags;
+
     /// <summary>In front of Consul, a flag that only Consul knows is left out with its value (cli 7.5).</summary>
     public override IReadOnlyList<string> Select(IReadOnlyList<string> words, CliIo io)
     {

@@ -17,6 +17,7 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagGroups.Client)
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var answer = await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error querying agent");

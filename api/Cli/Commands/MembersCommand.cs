@@ -39,6 +39,7 @@ internal sealed class MembersCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         var io = call.Io;
         if (!GoRegex.TryCompile(_status.Get(call.Flags), out var status, out var patternError))
             return io.Fail($"Failed to compile status regexp: {patternError}");
@@ -48,6 +49,7 @@ internal sealed class MembersCommand : ClientCommand
             .WithOptional("filter", _filter.Get(call.Flags))
             .WithOptional("wan", _wan.Get(call.Flags) ? "1" : null);
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+        await HiddenRows.Nodes.NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error retrieving members");
         var members = json.RootElement.Elements().Select(Member.Read).Where(member => status.IsMatch(member.Status)).ToList();
         if (members.Count == 0)

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands;
 
@@ -18,5 +19,16 @@ internal static class TextArgument
             return argument;
         using var reader = new StreamReader(io.OpenInput(), Encoding.UTF8);
         return reader.ReadToEnd();
+    }
+
+    /// <summary>Returns a reader of the first JSON value of a text, and warns if more follows.</summary>
+    /// <exception cref="GoJsonException">That value is malformed.</exception>
+    public static GoJsonReader OpenJson(string text, CliCall call)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(text);
+        var json = new GoJsonReader(bytes);
+        if (GoJsonReader.HasRest(bytes))
+            call.Warn("what follows the first JSON value is ignored");
+        return json;
     }
 }

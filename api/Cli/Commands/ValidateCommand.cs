@@ -25,6 +25,7 @@ internal sealed class ValidateCommand : CliCommand
     public override string Description => """
         Reads configuration files as the agent would and tells the first thing that is wrong with them. Nothing is
         started, and no agent is asked. What only this machine lacks, such as a certificate's file, is a warning.
+        Name all files of the agent: a part, such as one service, is refused because it lacks data_dir.
         """;
 
     /// <inheritdoc/>
@@ -39,6 +40,8 @@ internal sealed class ValidateCommand : CliCommand
         if (call.Arguments.Count == 0)
             return call.Io.Fail("Must specify at least one config file or directory");
         var load = ConfigLoader.Load(new ConfigInput { Paths = call.Arguments, Format = format.Length > 0 ? format : null }, HostFacts.OfThisMachine());
+        if (load.Error == ConfigRules.NoDataDirectory)
+            call.LastWords.AddRange([.. load.Warnings, WholeOnly(call.Io.ProgramName)]);
         if (load.Error is { } error)
             return call.Io.Fail($"Config validation failed: {error}");
         List<string> warnings = [.. load.Warnings];
@@ -51,4 +54,10 @@ internal sealed class ValidateCommand : CliCommand
         call.Io.Out.WriteLine("Configuration is valid!");
         return ExitCode.Success;
     }
+
+    private static string WholeOnly(string program) => $"""
+        This command checks the whole configuration of an agent. To check a part, such as a service, name the rest as well:
+            {program} validate /etc/consul.d FILE
+        If the agent gets -data-dir as a flag, or is not on this machine, add a file that sets data_dir.
+        """;
 }

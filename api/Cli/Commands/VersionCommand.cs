@@ -26,6 +26,7 @@ internal sealed class VersionCommand : CliCommand
     /// <inheritdoc/>
     public override Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         switch (_format.Get(call.Flags))
         {
             case "pretty":

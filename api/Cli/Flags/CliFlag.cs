@@ -34,6 +34,10 @@ public abstract class CliFlag
     /// <summary>True if the flag was given at least once.</summary>
     public bool IsSet(ParseResult result) => result.GetResult(Option) is { Implicit: false };
 
+    /// <summary>True if the flag was given with different values, of which only the last counts.</summary>
+    public bool DropsValues(ParseResult result) => this is not (ListFlag or MapFlag)
+        && result.GetResult(Option)?.Tokens is [_, .., var last] given && given.Any(token => token.Value != last.Value);
+
     /// <summary>The option that carries the values through System.CommandLine.</summary>
     internal abstract Option Option { get; }
 

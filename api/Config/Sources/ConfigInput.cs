@@ -22,6 +22,9 @@ public sealed record ConfigInput
     /// <summary>If set, only these top-level keys are read, and unknown keys in them are no error.</summary>
     internal IReadOnlySet<string>? OnlyKeys { get; init; }
 
+    /// <summary>The top-level keys that a command uses; others get a warning. Null for an agent, which uses all.</summary>
+    internal IReadOnlyList<string>? UsedKeys { get; init; }
+
     /// <summary>Deprecations of flags and the like, reported before all others.</summary>
     public IReadOnlyList<string> FlagWarnings { get; init; } = [];
 }

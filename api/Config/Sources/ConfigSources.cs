@@ -48,6 +48,9 @@ internal static class ConfigSources
     {
         if (source.Parse(out var raw) is { } syntaxError)
             return $"failed to parse {source.Name}: {syntaxError}";
+        source.WarnOfLosses(warnings);
+        if (input.UsedKeys is { } used)
+            source.WarnOfOtherKeys(raw, used, warnings);
         var decoder = new ConfigDecoder();
         var decoded = decoder.DecodeBlock(Wanted(raw, input), AgentSchema.Root, "");
         if (decoder.TypeError() is { } typeError)

@@ -71,6 +71,8 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
 
         CommandBuffer command = isNew ? request.Authorized(new SetPolicy(wanted, AclWrite.Create))
             : WriteOf(request, id, new SetPolicy(wanted, AclWrite.Update));
+        if (AclRules.IgnoredIn(wanted.Rules) is [var ignored, ..])
+            HttpLog.PolicyWarning(request.Services.Log, wanted.Name, ignored);
         await AclRequests.SetAsync<AclPolicyRecord>(request, command, AclJson.Policy).ConfigureAwait(false);
     }
 

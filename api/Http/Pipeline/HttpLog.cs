@@ -66,8 +66,11 @@ internal static partial class HttpLog
     [LoggerMessage(1040, LogLevel.Error, "A connection has failed: from={Client}")]
     public static partial void ConnectionFailed(ILogger logger, string client, Exception error);
 
-    [LoggerMessage(1041, LogLevel.Warning, "A config entry admits more than it says: kind={Kind} name={Name} warning={Warning}")]
+    [LoggerMessage(1041, LogLevel.Warning, "A config entry does not do what it says: kind={Kind} name={Name} warning={Warning}")]
     public static partial void EntryWarning(ILogger logger, string kind, string name, string warning);
+
+    [LoggerMessage(1042, LogLevel.Warning, "A part of a policy gives no rule: name={Name} warning={Warning}")]
+    public static partial void PolicyWarning(ILogger logger, string name, string warning);
 
     [LoggerMessage(1006, LogLevel.Information, "Started HTTP server: address={Address}")]
     public static partial void Listening(ILogger logger, string address);

@@ -13,9 +13,9 @@ internal static class FieldPages
     public const string Examples = $"{Checkout.OwnFolder}/Examples";
 
     private const string Registering = """
-        Put it into a file of the agent's configuration directory, or give the file to `praetor services register`. The column "field"
-        has the names for the HTTP API, and "in a file" those for HCL and JSON files. A file may also have a `token`: the secret of the
-        ACL token that the agent uses for this definition.
+        Put it into a file of the agent's configuration directory. There it may also have a `token`: the secret of the ACL token that the
+        agent uses for this definition. `praetor services register` takes only the services of such a file, with the checks inside them,
+        and uses its own token. The column "field" has the names for the HTTP API, and "in a file" those for HCL and JSON files.
         """;
 
     private static readonly Dictionary<string, string> s_ownPages = new(

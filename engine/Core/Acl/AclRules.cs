@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Praetor.Core.Codec;
 using Praetor.Core.Hcl;
 
 namespace Praetor.Core.Acl;
@@ -64,6 +65,24 @@ public sealed class AclRules
         }
     }
 
+    /// <summary>Returns a sentence for each part of a text that gives no rule, and is no error either (acl 3.1).</summary>
+    public static List<string> IgnoredIn(string text)
+    {
+        if (!TryParse(text, out _, out _, isStored: true))
+            return [];
+        List<string> ignored = HclLosses.In(text);
+        foreach (HclItem item in DocumentOf(text, isStored: true).Items)
+        {
+            AclRuleKey? key = Array.Find(AclRuleKey.All, known => Names(item, known.Name));
+            if (key is null)
+                ignored.Add(Unknown(item, "kind of rule"));
+            else if (AclRuleKey.HasNames(key.Resource))
+                ignored.AddRange(UnknownAttributes(item, key).Select(attribute => Unknown(attribute, $"field of {key.Name}")));
+        }
+
+        return ignored;
+    }
+
     /// <summary>Returns the rules of a stored text, which is parsed once for all its users. A wrong text denies everything.</summary>
     internal static AclRules OfStored(string text) => s_stored.Get(
         text.GetHashCode(StringComparison.Ordinal),
@@ -80,13 +99,23 @@ public sealed class AclRules
     {
         if (text.Length > MaxLength)
             throw new InvalidRule($"Failed to parse ACL rules: longer than {MaxLength} characters");
-        HclObject root = text.AsSpan().TrimStart().StartsWith('{') ? HclJson.Parse(text) : HclParser.Parse(text, isUnique: !isStored);
+        HclObject root = DocumentOf(text, isStored);
         // Values of the wrong type are reported before wrong levels.
         List<RuleText> found = [.. AclRuleKey.All.SelectMany(key => Find(root, key)).Take(MaxRules + 1)];
         if (found.Count > MaxRules)
             throw new InvalidRule($"Failed to parse ACL rules: more than {MaxRules} rules");
         return new AclRules(text, found.ConvertAll(Check));
     }
+
+    private static HclObject DocumentOf(string text, bool isStored) =>
+        text.AsSpan().TrimStart().StartsWith('{') ? HclJson.Parse(text) : HclParser.Parse(text, isUnique: !isStored);
+
+    private static IEnumerable<HclItem> UnknownAttributes(HclItem rules, AclRuleKey key) => Members(Inside(rules), key.Name)
+        .Select(Inside).Where(static value => value is HclObject or HclList).SelectMany(value => Members(value, key.Name))
+        .Where(attribute => !Names(attribute, "policy") && !(key.Resource == AclResource.Service && Names(attribute, "intentions")));
+
+    private static string Unknown(HclItem item, string what) =>
+        $"{GoQuote.Quote(item.Keys[0].Value)} at {item.Keys[0].Position} is ignored, because it is no {what}";
 
     private static IEnumerable<RuleText> Find(HclObject root, AclRuleKey key)
     {

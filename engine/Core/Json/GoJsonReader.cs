@@ -33,6 +33,10 @@ public ref partial struct GoJsonReader
         _position = 0;
     }
 
+    /// <summary>True if more than white space follows the first value of a body, which must be well formed.</summary>
+    public static bool HasRest(ReadOnlySpan<byte> body) =>
+        GoJsonScanner.SkipWhiteSpace(body, GoJsonScanner.MeasureFirstValue(body)) < body.Length;
+
     /// <summary>Number of bytes consumed.</summary>
     internal readonly int Position => _position;
 

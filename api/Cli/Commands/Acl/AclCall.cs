@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Client;
+using Praetor.Core.Acl;
 
 namespace Praetor.Api.Cli.Commands.Acl;
 
@@ -13,6 +14,9 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
 {
     /// <summary>Standard input can be read only once, and an update may run again.</summary>
     private readonly Dictionary<string, string> _texts = new(StringComparer.Ordinal);
+
+    /// <summary>The command line, for warnings about it.</summary>
+    public CliCall Line => call;
 
     /// <summary>Its flags.</summary>
     public ParseResult Flags => call.Flags;
@@ -65,6 +69,13 @@ internal sealed class AclCall(CliCall call, ConsulClient client, CancellationTok
     /// <summary>An argument that may stand for a file or for standard input.</summary>
     public string ReadText(string argument, string failure) =>
         _texts.TryGetValue(argument, out string? text) ? text : _texts[argument] = TextArgument.Read(argument, Io, $"{failure}: ");
+
+    /// <summary>Warns of the parts of a policy's text that give no rule.</summary>
+    public void WarnOfRules(string rules)
+    {
+        foreach (string ignored in AclRules.IgnoredIn(rules))
+            call.Warn($"rules: {ignored}");
+    }
 
     private static JsonElement Read(ApiAnswer answer, string failure)
     {

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl.Objects;
+using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli.Commands.Acl;
 
@@ -26,5 +28,11 @@ internal sealed class AclReadCommand : AclObjectCommand
         """;
 
     /// <inheritdoc/>
-    protected override async Task ShowAsync(AclCall call) => Show(call, _kind, await _object.ReadAsync(call, "reading").ConfigureAwait(false));
+    protected override async Task ShowAsync(AclCall call)
+    {
+        JsonElement item = await _object.ReadAsync(call, "reading").ConfigureAwait(false);
+        Show(call, _kind, item);
+        if (_kind == AclKind.Policy)
+            call.WarnOfRules(item.Text("Rules"));
+    }
 }

@@ -25,6 +25,9 @@ internal sealed class BootstrapCommand() : AclObjectCommand(ClientFlagGroups.Ser
         """;
 
     /// <inheritdoc/>
+    protected override bool ReadsArguments => true;
+
+    /// <inheritdoc/>
     protected override async Task ShowAsync(AclCall call)
     {
         if (call.Arguments.Count > 1)

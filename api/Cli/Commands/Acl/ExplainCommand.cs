@@ -40,6 +40,9 @@ internal sealed class ExplainCommand : AclCommand
         """;
 
     /// <inheritdoc/>
+    protected override bool ReadsArguments => true;
+
+    /// <inheritdoc/>
     protected override async Task<int> RunAsync(AclCall call)
     {
         // Errors tell a permission as one text, which people paste: 'key:write app/color'.
@@ -49,6 +52,7 @@ internal sealed class ExplainCommand : AclCommand
         string token = _token.Get(call.Flags) is { Length: > 0 } given ? await ObjectFlags.ResolveAsync(call, AclKind.Token, given).ConfigureAwait(false) : "";
         string policy = _policy.Get(call.Flags) is { Length: > 0 } changed ? await ObjectFlags.ResolveAsync(call, AclKind.Policy, changed).ConfigureAwait(false) : "";
         string? rules = _rules.IsSet(call.Flags) ? call.ReadText(_rules.Get(call.Flags), "Error loading rules") : null;
+        call.WarnOfRules(rules ?? "");
         if (rules is null && policy.Length > 0)
             throw new CliFailure("-policy-id needs -rules");
         byte[] body = CompactJson.ObjectBytesOf(json =>

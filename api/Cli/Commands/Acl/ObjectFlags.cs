@@ -9,6 +9,7 @@ namespace Praetor.Api.Cli.Commands.Acl;
 internal sealed class ObjectFlags
 {
     private readonly AclKind _kind;
+    private readonly bool _renames;
     private readonly StringFlag? _id;
     private readonly StringFlag? _name;
 
@@ -16,6 +17,7 @@ internal sealed class ObjectFlags
     public ObjectFlags(Action<CliFlag> declare, AclKind kind, string? nameHelp = null)
     {
         _kind = kind;
+        _renames = nameHelp is not null;
         if (kind.HasId)
             declare(_id = IdFlag(kind));
         if (kind.HasName)
@@ -35,7 +37,7 @@ internal sealed class ObjectFlags
     {
         if (_id?.Get(call.Flags) is { Length: > 0 } given)
         {
-            string id = await ResolveAsync(call, _kind, given).ConfigureAwait(false);
+            string id = await ResolveGivenAsync(call, given).ConfigureAwait(false);
             return await ReadAsync(call, _kind, id, verb).ConfigureAwait(false);
         }
 
@@ -48,7 +50,7 @@ internal sealed class ObjectFlags
 
     /// <summary>What identifies the object in paths.</summary>
     public async Task<string> FindIdAsync(AclCall call, string verb) =>
-        _id?.Get(call.Flags) is { Length: > 0 } given ? await ResolveAsync(call, _kind, given).ConfigureAwait(false)
+        _id?.Get(call.Flags) is { Length: > 0 } given ? await ResolveGivenAsync(call, given).ConfigureAwait(false)
         : !_kind.HasId ? Name(call)
         : (await ReadAsync(call, verb).ConfigureAwait(false)).Text(_kind.IdField);
 
@@ -64,6 +66,13 @@ internal sealed class ObjectFlags
             ? await call.GetAsync(query, $"Error {verb} policy \"id:{id}\"").ConfigureAwait(false)
             : await call.FindAsync(query, $"Error {verb} {kind.Noun} \"{id}\"").ConfigureAwait(false)
                 ?? throw new CliFailure($"{kind.Title} not found with ID \"{id}\"");
+    }
+
+    private Task<string> ResolveGivenAsync(AclCall call, string id)
+    {
+        if (_name is not null)
+            call.Line.NoEffect(!_renames, " beside -id", _name);
+        return ResolveAsync(call, _kind, id);
     }
 
     private string Name(AclCall call) => GivenName(call) is { Length: > 0 } name ? name : throw new CliFailure(

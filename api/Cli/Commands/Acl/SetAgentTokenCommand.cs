@@ -29,6 +29,9 @@ internal sealed class SetAgentTokenCommand() : AclCommand(ClientFlagGroups.Serve
         """;
 
     /// <inheritdoc/>
+    protected override bool ReadsArguments => true;
+
+    /// <inheritdoc/>
     protected override async Task<int> RunAsync(AclCall call)
     {
         if (call.Arguments is not [var type, var token])
@@ -43,6 +46,7 @@ internal sealed class SetAgentTokenCommand() : AclCommand(ClientFlagGroups.Serve
 
         if (!s_types.Contains(type))
             throw new CliFailure("Unknown token type");
+        Client.WarnOfDatacenter(call.Line);
         string secret = call.ReadText(token, "Error reading provided token").Trim();
         await call.SendAsync(HttpMethod.Put, $"/v1/agent/token/{(type == "recovery" ? "agent_recovery" : type)}",
             CompactJson.ObjectBytesOf(json => json.Member("Token"u8, secret)), $"Failed to set ACL token \"{type}\"").ConfigureAwait(false);

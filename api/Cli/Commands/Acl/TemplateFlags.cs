@@ -32,6 +32,11 @@ internal sealed class TemplateFlags
     /// <summary>The flag for variables.</summary>
     public static ListFlag Variables() => new("var", "Variable of the templated policy, as name:VALUE.");
 
+    /// <summary>Warns of -var unless one of the groups that share it names a templated policy.</summary>
+    public static void WarnOfVariables(AclCall call, params TemplateFlags[] groups) => call.Line.NoEffect(
+        Array.TrueForAll(groups, group => group._template.Get(call.Flags).Length == 0),
+        $" without -{string.Join(" or -", Array.ConvertAll(groups, static group => group._name))}", groups[0]._variables);
+
     /// <summary>Reads them.</summary>
     public IReadOnlyList<AclTemplateUse> Read(AclCall call)
     {
@@ -44,7 +49,9 @@ internal sealed class TemplateFlags
                 + $"For multiple templated policies and more complicated use cases, use -{_name}-file");
         }
 
-        return file.Length > 0 ? ReadFile(file) : template.Length > 0 ? [new AclTemplateUse(template, ReadVariable(_variables.Get(call.Flags)), [])] : [];
+        if (file.Length > 0)
+            return ReadFile(file, call.Line);
+        return template.Length > 0 ? [new AclTemplateUse(template, ReadVariable(_variables.Get(call.Flags)), [])] : [];
     }
 
     /// <summary>The value of the only variable that templated policies have; empty if it is not given.</summary>
@@ -62,10 +69,12 @@ internal sealed class TemplateFlags
     }
 
     /// <summary>Reads the templated policies of a file.</summary>
-    public static IReadOnlyList<AclTemplateUse> ReadFile(string path)
+    public static IReadOnlyList<AclTemplateUse> ReadFile(string path, CliCall call)
     {
         if (GoFile.TryReadText(path, out string text) is { } unreadable)
             throw new CliFailure($"Error loading templated policies: {unreadable}");
+        foreach (string loss in HclLosses.In(text).Concat(HclLosses.ReplacedIn(text)))
+            call.Warn($"{path}: {loss}");
         try
         {
             return [.. HclParser.Parse(text).Items.Select(ReadBlock)];

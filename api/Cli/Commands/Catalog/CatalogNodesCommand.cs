@@ -51,6 +51,8 @@ internal sealed class CatalogNodesCommand : ClientCommand
             query.With("node-meta", $"{key}:{value}");
         query.WithOptional("near", _near.Get(call.Flags)).WithOptional("filter", filter);
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+        HiddenRows hidden = service.Length == 0 ? HiddenRows.Nodes : HiddenRows.Services(service);
+        await hidden.NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error listing nodes");
         var rows = json.RootElement.Elements().Select(node => Row(node, _detailed.Get(call.Flags), service.Length > 0)).ToList();
         if (rows.Count == 0)

@@ -44,6 +44,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
         foreach (var (key, value) in _nodeMeta.Get(call.Flags))
             query.With("node-meta", $"{key}:{value}");
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+        await HiddenRows.Services().NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error listing services");
         var services = node.Length == 0 ? TagsByName(json.RootElement) : TagsByInstance(json.RootElement);
         if (services.Count == 0)

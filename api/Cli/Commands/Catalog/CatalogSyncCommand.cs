@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
+using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Integrations.Kubernetes;
@@ -52,8 +53,10 @@ internal sealed class CatalogSyncCommand : ClientCommand
         if (call.TooMany(0) is { } surplus)
             return call.Io.Fail(surplus);
         var input = new ConfigInput { Paths = Array.ConvertAll(_files.Get(call.Flags), call.Io.PathOf) };
-        if (ConfigLoader.LoadKubernetes(input, out KubernetesSettings settings) is { } wrong)
+        ConfigWarnings warnings = [];
+        if (ConfigLoader.LoadKubernetes(input, warnings, out KubernetesSettings settings) is { } wrong)
             return call.Io.Fail($"Error in the configuration: {wrong}");
+        warnings.Texts.ForEach(call.Warn);
         if (Client.Resolve(call, withToken: true, out ClientSettings servers) is { } unresolved)
             return call.Io.Fail(ConnectErrorPrefix + unresolved);
         if (!GoAddress.TryParseEndPoint(_status.Get(call.Flags), out IPEndPoint? status))

@@ -58,6 +58,7 @@ internal sealed class DebugCommand : ClientCommand
     {
         if (call.Arguments.Count > 0)
             return call.Io.Fail($"{Arrow}debug: Too many arguments provided, expected 0");
+        call.NoEffect(true, ": agents keep no old log lines", _since);
         using var client = Connect(call);
         var name = _output.Get(call.Flags) is { Length: > 0 } given ? given : string.Create(CultureInfo.InvariantCulture, $"consul-debug-{call.Io.Time.GetUtcNow():yyyy-MM-dd'T'HH-mm-ss'Z'}");
         var directory = call.Io.PathOf(name);
@@ -128,6 +129,8 @@ internal sealed class DebugCommand : ClientCommand
             if (!targets.Contains(target))
                 continue;
             var answer = await client.GetAsync(new ApiQuery(path), cancellation).ConfigureAwait(false);
+            if (file == "members.json")
+                await HiddenRows.Nodes.NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
             if (answer.Error is { } error)
                 io.Error.WriteLine($"{Arrow}Failed to capture {file}: {error}");
             else

@@ -18,6 +18,7 @@ internal sealed class KeygenCommand : CliCommand
     /// <inheritdoc/>
     public override Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         call.Io.Out.WriteLine(Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes)));
         return Task.FromResult(ExitCode.Success);
     }

@@ -43,6 +43,7 @@ internal sealed class KeyringCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string[] keys = [_install.Get(call.Flags), _use.Get(call.Flags), _remove.Get(call.Flags)];
         bool lists = _list.Get(call.Flags);
         bool listsPrimary = _listPrimary.Get(call.Flags);

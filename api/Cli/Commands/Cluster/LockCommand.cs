@@ -65,6 +65,7 @@ internal sealed class LockCommand : ClientCommand
             return call.Io.Fail("Timeout must be positive");
         if (retries < 0)
             return call.Io.Fail("Number for 'monitor-retry' must be >= 0");
+        call.NoEffect(_timeout.IsSet(call.Flags), " beside -timeout", _try);
         using var client = Connect(call);
         var self = await client.GetAsync(new ApiQuery("/v1/agent/self"), cancellation).ConfigureAwait(false);
         self.Require("Error querying Consul agent");

@@ -37,6 +37,7 @@ internal sealed class MaintCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         var (io, enable, disable) = (call.Io, _enable.Get(call.Flags), _disable.Get(call.Flags));
         var (reason, service) = (_reason.Get(call.Flags), _service.Get(call.Flags));
         if (enable && disable)
@@ -62,6 +63,7 @@ internal sealed class MaintCommand : ClientCommand
     private static async Task<int> ShowAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
     {
         var answer = await client.GetAsync(new ApiQuery("/v1/agent/checks"), cancellation).ConfigureAwait(false);
+        await HiddenRows.Services().NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Error getting checks");
         foreach (var check in json.RootElement.Members())
         {

@@ -28,6 +28,7 @@ internal sealed class MonitorCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         using var interrupts = new Interrupts(cancellation);
         ProcessSignals.SurviveHangUpAsService();

@@ -16,6 +16,7 @@ internal sealed class ReloadCommand() : ClientCommand(ClientFlagGroups.Client)
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var answer = await client.PutAsync(new ApiQuery("/v1/agent/reload"), null, cancellation).ConfigureAwait(false);
         return call.Confirm(answer, "Error reloading", "Configuration reload triggered");

@@ -52,8 +52,11 @@ internal sealed class RttCommand : ClientCommand
         Dictionary<string, Coordinate> known = wan ? OfDatacenters(listed.RootElement) : OfNodes(listed.RootElement, "");
         foreach (string name in new[] { first, second })
         {
-            if (!known.ContainsKey(name))
-                return call.Io.Fail($"Could not find a coordinate for node \"{name}\"");
+            if (known.ContainsKey(name))
+                continue;
+            if (!wan)
+                await HiddenRows.Nodes.NoteAsync(call, client, coordinates, cancellation).ConfigureAwait(false);
+            return call.Io.Fail($"Could not find a coordinate for node \"{name}\"");
         }
 
         string milliseconds = (known[first].DistanceTo(known[second]) * 1000).ToString("0.000", CultureInfo.InvariantCulture);

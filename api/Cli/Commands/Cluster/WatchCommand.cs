@@ -58,6 +58,7 @@ internal sealed class WatchCommand : ClientCommand
             return call.Io.Fail($"Type {type} is not supported in the CLI tool");
         var parameters = ReadParameters(call, type);
         using var client = Connect(call);
+        var plan = new WatchPlan(parameters, AskerOf(call, client), call.Io.Time);
         using var interrupts = new Interrupts(cancellation);
         ProcessSignals.SurviveHangUpAsService();
         try
@@ -65,12 +66,38 @@ internal sealed class WatchCommand : ClientCommand
             var leader = await client.GetAsync(new ApiQuery("/v1/status/leader"), interrupts.Token).ConfigureAwait(false);
             return leader.Error is { } error
                 ? call.Io.Fail($"Error querying Consul agent: {error}")
-                : await WatchAsync(call, new WatchPlan(parameters, client.GetAsync, call.Io.Time), interrupts.Token).ConfigureAwait(false);
+                : await WatchAsync(call, plan, interrupts.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (interrupts.Token.IsCancellationRequested)
         {
             return ExitCode.Success;
         }
+    }
+
+    /// <summary>Asks the agent, and says once that rights leave rows out. A watch may never end, so that cannot wait.</summary>
+    private Func<ApiQuery, CancellationToken, Task<ApiAnswer>> AskerOf(CliCall call, ConsulClient client)
+    {
+        HiddenRows? hidden = _type.Get(call.Flags) switch
+        {
+            // A single key is refused.
+            "key" => null,
+            "keyprefix" => HiddenRows.Keys(_prefix.Get(call.Flags)),
+            "nodes" => HiddenRows.Nodes,
+            "event" => new HiddenRows("event", ["event"], _name.Get(call.Flags)),
+            _ => HiddenRows.Services(_service.Get(call.Flags)),
+        };
+        return async (query, cancellation) =>
+        {
+            ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+            if (hidden is null || (answer.Error is not null && !answer.IsNotFound))
+                return answer;
+            string? notice = await hidden.NoticeAsync(client, answer, call.Io.Time, cancellation).ConfigureAwait(false);
+            if (notice is not null)
+                call.Io.Error.WriteLine(notice);
+            // Only the first answer may cost a second request.
+            hidden = notice is null ? hidden with { Resources = [] } : null;
+            return answer;
+        };
     }
 
     private async Task<int> WatchAsync(CliCall call, WatchPlan plan, CancellationToken cancellation)

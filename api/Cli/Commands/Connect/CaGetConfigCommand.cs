@@ -20,6 +20,7 @@ internal sealed class CaGetConfigCommand() : ClientCommand(ClientFlagGroups.Clie
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var query = new ApiQuery("/v1/connect/ca/configuration").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);

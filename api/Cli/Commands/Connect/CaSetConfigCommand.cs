@@ -38,6 +38,7 @@ internal sealed class CaSetConfigCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         if (_file.Get(call.Flags) is not { Length: > 0 } path)
             return call.Io.Fail("The -config-file flag is required");
         if (GoFile.TryReadText(call.Io.PathOf(path), out string text) is { } unread)
@@ -45,7 +46,7 @@ internal sealed class CaSetConfigCommand : ClientCommand
         byte[] body;
         try
         {
-            body = BodyOf(text, _force.Get(call.Flags));
+            body = BodyOf(call, text, _force.Get(call.Flags));
         }
         catch (GoJsonException malformed)
         {
@@ -58,11 +59,11 @@ internal sealed class CaSetConfigCommand : ClientCommand
     }
 
     /// <summary>Only the known settings are sent, because the agent refuses others.</summary>
-    private static byte[] BodyOf(string text, bool force)
+    private static byte[] BodyOf(CliCall call, string text, bool force)
     {
-        var json = new GoJsonReader(Encoding.UTF8.GetBytes(text));
+        var json = TextArgument.OpenJson(text, call);
         var body = new JsonObject();
-        string? unknown = null;
+        List<string> unknown = [];
         if (json.BeginObject("api.CAConfig"))
         {
             while (json.NextField(out string name))
@@ -77,15 +78,18 @@ internal sealed class CaSetConfigCommand : ClientCommand
                     force |= json.ReadBool();
                 else
                 {
-                    unknown ??= json.FieldName;
+                    unknown.Add(json.FieldName);
                     json.SkipValue();
                 }
             }
         }
 
         // A change without Config resets all settings. A misspelt name must not cause that.
-        if (unknown is not null && !body.ContainsKey("Config"))
-            throw new GoJsonException($"Config is missing, and there is an unknown field {GoQuote.Quote(unknown)}");
+        if (unknown.Count > 0 && !body.ContainsKey("Config"))
+            throw new GoJsonException($"Config is missing, and there is an unknown field {GoQuote.Quote(unknown[0])}");
+        // The output of get-config has the indexes.
+        foreach (string name in unknown.Except(["CreateIndex", "ModifyIndex"]))
+            call.Warn($"the unknown field {GoQuote.Quote(name)} is ignored");
         body["ForceWithoutCrossSigning"] = force;
         return Encoding.UTF8.GetBytes(body.ToJsonString());
     }

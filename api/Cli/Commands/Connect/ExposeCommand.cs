@@ -42,6 +42,7 @@ internal sealed class ExposeCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string service = _service.Get(call.Flags), gateway = _gateway.Get(call.Flags);
         if (service.Length == 0)
             return call.Io.Fail("A service name must be given via the -service flag.");

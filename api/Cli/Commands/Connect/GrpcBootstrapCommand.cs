@@ -34,6 +34,9 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
         """;
 
     /// <inheritdoc/>
+    protected override bool PassesTlsOn => true;
+
+    /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         call.RequireAtMost(0);

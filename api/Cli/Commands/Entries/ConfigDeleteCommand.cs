@@ -34,6 +34,7 @@ internal sealed class ConfigDeleteCommand : EntryCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string kind = _kind.Get(call.Flags), name = _name.Get(call.Flags), file = _file.Get(call.Flags);
         if (file.Length > 0 && (kind.Length > 0 || name.Length > 0))
             return call.Io.Fail("filename can't be used with kind or name");
@@ -44,7 +45,7 @@ internal sealed class ConfigDeleteCommand : EntryCommand
         string? expected = _cas.Read(call, canBeZero: false);
         if (file.Length > 0)
         {
-            ConfigEntry entry = Load(file, call.Io);
+            ConfigEntry entry = Load(file, call);
             (kind, name) = (entry.Kind.Name, entry.Name);
         }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
+using Praetor.Core.Mesh.Entries;
 
 namespace Praetor.Api.Cli.Commands.Entries;
 
@@ -29,11 +30,13 @@ internal sealed class ConfigListCommand : EntryCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string kind = _kind.Get(call.Flags);
         if (kind.Length == 0)
             return call.Io.Fail("Must specify the -kind parameter");
         using var client = Connect(call);
         var answer = await client.GetAsync(QueryOf(kind).WithFlag("stale", Client.IsStale(call.Flags)).WithOptional("filter", _filter.Get(call.Flags)), cancellation).ConfigureAwait(false);
+        await new HiddenRows("config entry", ResourcesOf(kind)).NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using JsonDocument entries = answer.RequireJson($"Error listing config entries for kind \"{kind}\"");
         foreach (JsonElement entry in entries.RootElement.EnumerateArray())
         {
@@ -43,4 +46,12 @@ internal sealed class ConfigListCommand : EntryCommand
 
         return ExitCode.Success;
     }
+
+    private static string[] ResourcesOf(string kind) => EntryKinds.Find(kind)?.Rights switch
+    {
+        EntryRights.Service or EntryRights.Gateway or EntryRights.ServersOnly => ["service"],
+        EntryRights.Intentions => ["intention"],
+        EntryRights.PublicMesh => [],
+        _ => ["mesh"],
+    };
 }

@@ -29,6 +29,7 @@ internal sealed class ConfigReadCommand : EntryCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string kind = _kind.Get(call.Flags), name = _name.Get(call.Flags);
         if (kind.Length == 0)
             return call.Io.Fail("Must specify the -kind parameter");

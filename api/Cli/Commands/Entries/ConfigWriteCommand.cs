@@ -40,7 +40,7 @@ internal sealed class ConfigWriteCommand : EntryCommand
         if (call.Arguments is not [var file])
             return call.Io.Fail("Must provide exactly one positional argument to specify the config entry to write");
         string? expected = _cas.Read(call, canBeZero: true);
-        ConfigEntry entry = Load(file, call.Io);
+        ConfigEntry entry = Load(file, call);
         string name = $"{entry.Kind.Name}/{entry.Name}";
         using var client = Connect(call);
         var answer = await client.PutAsync(new ApiQuery("/v1/config").WithOptional("cas", expected), entry.Kind.Encode(entry, hasStatus: false), cancellation).ConfigureAwait(false);

@@ -21,12 +21,16 @@ internal abstract class EntryCommand() : ClientCommand(ClientFlagGroups.Server |
     /// <param name="path">The file; <c>-</c> for standard input.</param>
     /// <param name="io">The streams.</param>
     /// <returns>The entry. The agent checks whether it is valid.</returns>
-    protected static ConfigEntry Load(string path, CliIo io)
+    protected static ConfigEntry Load(string path, CliCall call)
     {
         if (path.Length == 0)
             throw new CliFailure("Failed to load data: must specify a file path or '-' for stdin");
-        string text = TextArgument.Read(path == "-" ? path : $"@{io.PathOf(path)}", io, "Failed to load data: ");
-        string? refusal = new ConfigSource(path, ConfigSource.Hcl, text).Parse(out ConfigValue document);
+        string text = TextArgument.Read(path == "-" ? path : $"@{call.Io.PathOf(path)}", call.Io, "Failed to load data: ");
+        var source = new ConfigSource(path, ConfigSource.Hcl, text);
+        ConfigWarnings losses = [];
+        source.WarnOfLosses(losses);
+        losses.Texts.ForEach(call.Warn);
+        string? refusal = source.Parse(out ConfigValue document);
         ConfigEntry? entry =
             refusal is null ? EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal) : null;
         return entry ?? throw new CliFailure($"Failed to decode config entry input: {refusal}");

@@ -93,7 +93,7 @@ internal sealed class HealthCommand : ClientCommand
         if (unread.Length > 0)
             call.Io.Error.WriteLine(CliOutput.Plain(unread));
         if (!topics.SeesAll)
-            call.Io.Error.WriteLine("Your token may not read every service and node. What it may not read is left out.");
+            call.Io.Error.WriteLine(HiddenRows.Services().Sentence);
         return NagiosCode.Of(hasCritical: worst == Severity.Critical || !topics.HasLeader, hasWarning: worst == Severity.Warning);
     }
 

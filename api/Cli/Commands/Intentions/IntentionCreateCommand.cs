@@ -56,8 +56,11 @@ internal sealed class IntentionCreateCommand : ClientCommand
             return call.Io.Fail("Only one of -allow or -deny may be specified.");
         if (_allow.IsSet(call.Flags) && !_allow.Get(call.Flags) && !_deny.Get(call.Flags) && !_file.Get(call.Flags))
             return call.Io.Fail("-allow=false does not deny the calls. Use -deny.");
+        call.NoEffect(_file.Get(call.Flags), " with -file: the file decides", _allow, _deny, _meta);
         if (Read(call, out List<Wanted> intentions) is { } error)
             return call.Io.Fail(error);
+        if (intentions.Count == 0)
+            call.Warn("no file is named, so nothing is done");
         using ConsulClient client = Connect(call);
         foreach (Wanted intention in intentions)
         {

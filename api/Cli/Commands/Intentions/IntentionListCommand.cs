@@ -23,6 +23,7 @@ internal sealed class IntentionListCommand() : ClientCommand(ClientFlagGroups.Se
         call.RequireAtMost(0);
         using ConsulClient client = Connect(call);
         ApiAnswer answer = await client.GetAsync(new ApiQuery(IntentionCommands.Path).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
+        await new HiddenRows("intention", ["intention"]).NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using var json = answer.RequireJson("Failed to retrieve the intentions list");
         List<string[]> rows = [s_header];
         foreach (var each in json.RootElement.Elements())

@@ -30,6 +30,7 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
         using var json = answer.IsNotFound ? null : answer.RequireJson("Error querying Consul agent");
         if (json is { RootElement.ValueKind: not JsonValueKind.Array })
             return io.Fail("Error querying Consul agent: the answer is no list of keys");
+        await HiddenRows.Keys(prefix).NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
         io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer => writer.ObjectList(pairs, pair =>
         {

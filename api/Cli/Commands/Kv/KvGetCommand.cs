@@ -49,11 +49,16 @@ internal sealed class KvGetCommand : ClientCommand
         var key = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         if (key.Length == 0 && !keys && !recurse)
             return io.Fail("Error! Missing KEY argument");
+        call.NoEffect(!keys || recurse, recurse ? " with -recurse" : " without -keys", _separator);
+        call.NoEffect(keys, " with -keys", _base64);
+        call.NoEffect(keys && !recurse, " with -keys, unless -recurse is given", _detailed);
         using var client = Connect(call);
         var query = new ApiQuery(KvCommands.ReadPathOf(key));
         if (keys && !recurse)
             query.WithFlag("keys").WithOptional("separator", _separator.Get(call.Flags));
         var answer = await client.GetAsync(query.WithFlag("recurse", recurse).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
+        if (keys || recurse)
+            await HiddenRows.Keys(key).NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         if (answer.IsNotFound)
             return keys || recurse ? ExitCode.Success : io.Fail($"Error! No key exists at: {key}");
         return Print(call, answer, keys, recurse);

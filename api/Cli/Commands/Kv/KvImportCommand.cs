@@ -1,6 +1,6 @@
-using System.Text;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Kv;
@@ -36,7 +36,9 @@ internal sealed class KvImportCommand : ClientCommand
             return io.Fail("Error! Empty DATA argument");
         var data = TextArgument.Read(call.Arguments[0], io, "Error! ");
         using var client = Connect(call);
-        var entries = Read(data);
+        var entries = Read(data, call);
+        if (entries.Count == 0)
+            call.Warn("the data has no keys, so nothing is done");
         int done = 0;
         using var progress = new Progress(call.Io, () => $"Importing: {done} of {entries.Count} keys");
         foreach (var (key, flags, value) in entries)
@@ -64,12 +66,12 @@ internal sealed class KvImportCommand : ClientCommand
         return isGood;
     }
 
-    private static List<(string Key, ulong Flags, string Value)> Read(string data)
+    private static List<(string Key, ulong Flags, string Value)> Read(string data, CliCall call)
     {
         List<(string Key, ulong Flags, string Value)> entries = [];
         try
         {
-            var json = new GoJsonReader(Encoding.UTF8.GetBytes(data));
+            var json = TextArgument.OpenJson(data, call);
             if (!json.BeginArray("[]*kv.Entry"))
                 return entries;
             while (json.NextElement())
@@ -90,7 +92,12 @@ internal sealed class KvImportCommand : ClientCommand
                         case "value":
                             entry.Value = json.ReadString();
                             break;
+                        // An answer of the HTTP API has these, and no write can set them.
+                        case "createindex" or "modifyindex" or "lockindex":
+                            json.SkipValue();
+                            break;
                         default:
+                            call.Warn($"the field {GoQuote.Quote(json.FieldName)} is ignored: only key, flags and value are imported");
                             json.SkipValue();
                             break;
                     }

@@ -63,10 +63,20 @@ internal sealed class KvPutCommand : KvWriteCommand
             return io.Fail("Error! Missing -session (required with -acquire and -release)");
         if (KvCommands.Refusal(key) is { } refusal)
             return io.Fail($"Error! Failed writing data: {refusal}");
+        WarnOfOtherConditions(call);
         using var client = Connect(call);
         var answer = await client.PutAsync(BuildQuery(call, key), data, cancellation).ConfigureAwait(false);
         answer.Require(_cas.Get(flags) ? $"Error! Did not write to {key}" : "Error! Failed writing data");
         return Report(call, key, answer.IsTrue);
+    }
+
+    private void WarnOfOtherConditions(CliCall call)
+    {
+        bool isCas = _cas.Get(call.Flags), acquires = _acquire.Get(call.Flags), releases = _release.Get(call.Flags);
+        call.NoEffect(!isCas, " without -cas", _modifyIndex);
+        call.NoEffect(isCas && acquires, " beside -cas", _acquire);
+        call.NoEffect(releases && (isCas || acquires), " beside -cas or -acquire", _release);
+        call.NoEffect(!acquires && !releases, " without -acquire or -release", _session);
     }
 
     private ApiQuery BuildQuery(CliCall call, string key)

@@ -8,6 +8,8 @@ namespace Praetor.Api.Cli.Commands.Operator;
 /// <summary>operator autopilot set-config (cli 8.17): reads, lays the given flags over, writes if nobody else has in between.</summary>
 internal sealed class AutopilotSetConfigCommand : OperatorCommand
 {
+    private const string OnlyStored = "Stored, but has no effect.";
+
     private readonly (string Field, CliFlag Flag, Func<CliCall, JsonNode?> Value)[] _settings;
 
     /// <summary>Declares the flags.</summary>
@@ -18,9 +20,9 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
         Number("MaxTrailingLogs", "max-trailing-logs", "Most log entries that a healthy server may lag behind."),
         Number("MinQuorum", "min-quorum", "Minimum number of voters that dead server cleanup leaves."),
         Text("ServerStabilizationTime", "server-stabilization-time", "How long a new server must be healthy before it votes."),
-        Text("RedundancyZoneTag", "redundancy-zone-tag", "Stored, but has no effect."),
-        Bool("DisableUpgradeMigration", "disable-upgrade-migration", "Stored, but has no effect."),
-        Text("UpgradeVersionTag", "upgrade-version-tag", "Stored, but has no effect."),
+        Text("RedundancyZoneTag", "redundancy-zone-tag", OnlyStored),
+        Bool("DisableUpgradeMigration", "disable-upgrade-migration", OnlyStored),
+        Text("UpgradeVersionTag", "upgrade-version-tag", OnlyStored),
     ];
 
     /// <inheritdoc/>
@@ -34,6 +36,7 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var read = await client.GetAsync(new ApiQuery("/v1/operator/autopilot/configuration"), cancellation).ConfigureAwait(false);
         using var json = read.ReadJson(out _);
@@ -41,6 +44,7 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
             return call.Io.Fail($"Error querying Autopilot configuration: {read.Error ?? "the agent's answer is not JSON"}");
         foreach ((string field, CliFlag flag, Func<CliCall, JsonNode?> value) in _settings)
         {
+            call.NoEffect(flag.Help == OnlyStored, ", although it is stored", flag);
             if (flag.IsSet(call.Flags))
                 settings[field] = value(call);
         }

@@ -26,6 +26,7 @@ internal sealed class AutopilotStateCommand : OperatorCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var query = new ApiQuery("/v1/operator/autopilot/state").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);

@@ -18,6 +18,7 @@ internal sealed class RaftListPeersCommand : OperatorCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var query = new ApiQuery("/v1/operator/raft/configuration").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);

@@ -27,6 +27,7 @@ internal sealed class RaftRemovePeerCommand : OperatorCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         var (address, id) = (_address.Get(call.Flags), _id.Get(call.Flags));
         if (address.Length == 0 && id.Length == 0)
             return call.Io.Fail("Error removing peer: an address or id is required for the peer to remove");

@@ -23,6 +23,7 @@ internal sealed class RaftTransferLeaderCommand : OperatorCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         using var client = Connect(call);
         var query = new ApiQuery("/v1/operator/raft/transfer-leader").WithOptional("id", _id.Get(call.Flags)).WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.SendAsync(HttpMethod.Post, query, null, cancellation).ConfigureAwait(false);

@@ -40,6 +40,9 @@ internal sealed class TopCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         call.RequireAtMost(0);
+        call.NoEffect(_views.Get(call.Flags), " with -views", _limit);
+        if (_local.Get(call.Flags) || _views.Get(call.Flags))
+            Client.WarnOfDatacenter(call);
         using var client = Connect(call);
         var query = new ApiQuery(_local.Get(call.Flags) || _views.Get(call.Flags) ? "/v1/agent/top" : "/v1/operator/top");
         if (_limit.IsSet(call.Flags))

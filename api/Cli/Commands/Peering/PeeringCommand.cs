@@ -24,6 +24,7 @@ internal abstract class PeeringCommand : ClientCommand
     /// <inheritdoc/>
     public sealed override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string? name = _name?.Get(call.Flags);
         if (name is "")
             return call.Io.Fail("Missing the required -name flag");

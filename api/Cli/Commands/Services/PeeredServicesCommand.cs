@@ -44,6 +44,7 @@ internal sealed class PeeredServicesCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string format = _format.Get(call.Flags);
         if (format is not ("pretty" or "json"))
             return call.Io.Fail("Invalid format, valid formats are {pretty|json}");
@@ -51,6 +52,8 @@ internal sealed class PeeredServicesCommand : ClientCommand
         ApiQuery query = new ApiQuery($"/v1/{Direction}-services").WithFlag("stale", Client.IsStale(call.Flags))
             .WithOptional("filter", _filter.Get(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+        if (_isImported)
+            await HiddenRows.Services().NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         using JsonDocument services = answer.RequireJson($"Error reading {Direction} services");
         if (format == "json")
             call.Io.Out.WriteExactLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));

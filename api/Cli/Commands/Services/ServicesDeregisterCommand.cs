@@ -33,7 +33,8 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
             return io.Fail("Service deregistration requires at least one argument or -id.");
         if (files.Count > 0 && id.Length > 0)
             return io.Fail("Service deregistration requires arguments or -id, not both.");
-        IReadOnlyList<ServiceToRegister> services = files.Count > 0 ? ServiceFiles.Load(files, io) : [new ServiceToRegister(id, "", [])];
+        Client.WarnOfDatacenter(call);
+        IReadOnlyList<ServiceToRegister> services = files.Count > 0 ? ServiceFiles.Load(files, call) : [new ServiceToRegister(id, "", [])];
         using var client = Connect(call);
         foreach (var service in services)
         {

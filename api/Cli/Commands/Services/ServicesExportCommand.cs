@@ -39,6 +39,7 @@ internal sealed class ServicesExportCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         string service = _name.Get(call.Flags), peers = _peers.Get(call.Flags), partitions = _partitions.Get(call.Flags);
         if (service.Length == 0)
             return call.Io.Fail("Missing the required -name flag");

@@ -43,7 +43,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             $ consul services register -name=web
             $ consul services register web.json
 
-        The agent keeps the registration until it is deregistered.
+        The agent keeps the registration until it is deregistered. Of a file, only the
+        services count, with the checks inside them, and not their tokens.
         """;
 
     /// <inheritdoc/>
@@ -52,7 +53,9 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         var (io, files) = (call.Io, call.Arguments);
         if (files.Count > 0 && _name.Get(call.Flags).Length > 0)
             return io.Fail("Service registration requires arguments or -id, not both.");
-        IReadOnlyList<ServiceToRegister> services = files.Count > 0 ? ServiceFiles.Load(files, io) : [FromFlags(call)];
+        call.NoEffect(files.Count > 0, " with files", _address, _id, _kind, _meta, _port, _socket, _tag, _taggedAddress);
+        Client.WarnOfDatacenter(call);
+        IReadOnlyList<ServiceToRegister> services = files.Count > 0 ? ServiceFiles.Load(files, call) : [FromFlags(call)];
 
         using var client = Connect(call);
         foreach (var service in services)

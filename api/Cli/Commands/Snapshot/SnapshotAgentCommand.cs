@@ -42,7 +42,7 @@ internal sealed class SnapshotAgentCommand : ClientCommand
         Key("log.syslog_facility", new StringFlag("syslog-facility", "Facility for -syslog. Default LOCAL0."));
         foreach (S3Key key in S3Settings.Keys)
             Key($"aws_storage.{key.Name}", SnapshotSource.FlagOf(key));
-        _keys[Client.All.First(static flag => flag.Name == "stale")] = "snapshot.stale";
+        _keys[Client.UseStale()!] = "snapshot.stale";
     }
 
     /// <inheritdoc/>
@@ -222,6 +222,11 @@ internal sealed class SnapshotAgentCommand : ClientCommand
         {
             if (source.Parse(out ConfigValue file) is { } malformed)
                 return $"failed to parse {source.Name}: {malformed}";
+            // The log is standard output, so these go past it.
+            ConfigWarnings ignored = [];
+            source.WarnOfLosses(ignored);
+            source.WarnOfOtherKeys(file, [BackupSettings.Stanza], ignored);
+            ignored.Texts.ForEach(call.Warn);
             if (file.FindPath(BackupSettings.Stanza)?.Plain() is not { } found)
                 continue;
             if (found.Kind != ConfigKind.Object)

@@ -50,6 +50,7 @@ internal sealed class SnapshotInspectCommand : CliCommand
 
     private int Run(CliCall call, string path)
     {
+        call.NoEffect(!_kvDetails.Get(call.Flags), " without -kvdetails", _kvDepth, _kvFilter);
         if (SnapshotFile.Open(path, out var file) is { } error)
             return call.Io.Fail($"Error reading snapshot: {error}");
         using (file)

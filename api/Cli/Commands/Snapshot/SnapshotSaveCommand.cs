@@ -1,5 +1,6 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Core.Codec;
 using Praetor.Runtime.Archives;
 using Praetor.Storage;
 
@@ -44,6 +45,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         var file = call.Arguments[0];
         if (_append.Get(call.Flags) is { Length: > 0 } parts)
         {
+            foreach (string part in parts.Split(',').Except(["version", "dc"]))
+                call.Warn($"-append-filename ignores {GoQuote.Quote(part)}: it knows version and dc");
             if (await NameAsync(client, file, parts.Split(','), cancellation).ConfigureAwait(false) is not { } named)
                 return io.Fail("Error saving snapshot: the agent does not tell its version and datacenter");
             file = named;

@@ -34,6 +34,7 @@ internal sealed class SourceFlags
         };
         if (settings.Address.Length == 0)
             return "-from is required";
+        call.NoEffect(Given(_tokenFile) is not null, " beside -from-token-file", _token);
         if (Given(_tokenFile) is { } file)
         {
             if (GoFile.TryReadText(file, out var content) is { } error)

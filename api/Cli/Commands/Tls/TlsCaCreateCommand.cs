@@ -57,6 +57,8 @@ internal sealed class TlsCaCreateCommand : CliCommand
 
     private int Run(CliCall call)
     {
+        call.IgnoreArguments();
+        call.NoEffect(!_constraint.Get(call.Flags), " without -name-constraint", _constraints);
         var (io, domain) = (call.Io, _domain.Get(call.Flags));
         var (certificateFile, keyFile) = ($"{domain}-agent-ca.pem", $"{domain}-agent-ca-key.pem");
         foreach (var file in new[] { certificateFile, keyFile })

@@ -67,12 +67,14 @@ internal sealed class TlsCertCreateCommand : CliCommand
 
     private int Run(CliCall call)
     {
+        call.IgnoreArguments();
         var io = call.Io;
         string[] kinds = [.. new[] { (_server, "server"), (_client, "client"), (_cli, "cli") }.Where(each => each.Item1.Get(call.Flags)).Select(static each => each.Item2)];
         if (kinds is not [var kind])
             return io.Fail("Please provide either -server, -client, or -cli");
         if (_node.Get(call.Flags).Length > 0 && kind != "server")
             return io.Fail("-node requires -server");
+        call.NoEffect(kind == "cli", " with -cli", _names);
         var domain = _domain.Get(call.Flags);
         var (caFile, caKeyFile) = (_ca.Get(call.Flags).Replace(DomainPlace, domain, StringComparison.Ordinal), _key.Get(call.Flags).Replace(DomainPlace, domain, StringComparison.Ordinal));
         if (caFile.Length == 0)
@@ -86,6 +88,8 @@ internal sealed class TlsCertCreateCommand : CliCommand
                 return io.Fail(reason);
             if (GoAddress.TryParse(text, out var address))
                 addresses.Add(address);
+            else
+                call.Warn($"-additional-ipaddress {GoQuote.Quote(text)} is ignored, because it is no IP address");
         }
 
         if (kind == "server")

@@ -45,6 +45,7 @@ internal sealed class TroubleshootPortsCommand : CliCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         var host = _host.Get(call.Flags) is { Length: > 0 } given ? given : HostOf(call.Io.Environment("CONSUL_HTTP_ADDR") ?? "");
         if (host.Length == 0)
             return call.Io.Fail("-host is required. or set environment variable CONSUL_HTTP_ADDR");

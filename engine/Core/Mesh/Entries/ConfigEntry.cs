@@ -49,7 +49,7 @@ public abstract class ConfigEntry(EntryKind kind)
         return In(this).Except(In(stored)).FirstOrDefault();
     }
 
-    /// <summary>Returns warnings about ignored fields that make the entry admit more calls.</summary>
+    /// <summary>Returns warnings about ignored fields that make the entry admit more calls, or fewer.</summary>
     public virtual IEnumerable<string> Warnings() => [];
 
     /// <summary>Brings the entry to the form in which it is stored: defaults, order, upper and lower case.</summary>

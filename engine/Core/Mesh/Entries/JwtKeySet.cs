@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Praetor.Core.Codec;
 
 namespace Praetor.Core.Mesh.Entries;
@@ -37,6 +38,26 @@ public sealed partial class LocalJwtKeySet : IDocument
     {
         problems.AddIf(Jwks.Length > 0 == Filename.Length > 0, "must specify exactly one of String or filename for local keyset");
         problems.AddIf(!System.Buffers.Text.Base64.IsValid(Jwks), "JWKS must be valid base64 encoded string");
+    }
+
+    /// <summary>True if a key in the entry is one for HMAC. Only the proxies can read the keys of a file.</summary>
+    internal bool HasSharedSecret()
+    {
+        try
+        {
+            using var set = JsonDocument.Parse(Convert.FromBase64String(Jwks));
+            foreach (JsonElement key in set.RootElement.GetProperty("keys").EnumerateArray())
+            {
+                if (key.TryGetProperty("kty", out JsonElement type) && type.ValueEquals("oct"))
+                    return true;
+            }
+
+            return false;
+        }
+        catch (Exception noSet) when (noSet is FormatException or JsonException or InvalidOperationException or KeyNotFoundException)
+        {
+            return false;
+        }
     }
 }
 

@@ -23,7 +23,10 @@ public sealed partial class JwtProvider() : ConfigEntry(Description), IDocument
     /// </summary>
     public IReadOnlyList<string>? Audiences { get; internal set; }
 
-    /// <summary>The public keys that the signatures of tokens are verified with. It is required.</summary>
+    /// <summary>
+    /// The public keys that the signatures of tokens are verified with. It is required. Only Envoy takes shared secrets (keys of the type
+    /// <c>oct</c>): the built-in proxy refuses every token that is signed with HS256, HS384 or HS512.
+    /// </summary>
     [Field("JSONWebKeySet")] public JwtKeySet? JsonWebKeySet { get; internal set; }
 
     /// <summary>
@@ -45,6 +48,12 @@ public sealed partial class JwtProvider() : ConfigEntry(Description), IDocument
 
     /// <summary>Each proxy's cache of verified tokens, which saves checking a signature for every request.</summary>
     public JwtCache? CacheConfig { get; internal set; }
+
+    /// <inheritdoc/>
+    public override IEnumerable<string> Warnings() => JsonWebKeySet?.Local?.HasSharedSecret() == true
+        ? ["The JWKS has a shared secret (kty \"oct\"), which only Envoy uses. The built-in proxy refuses every token that is signed with "
+            + "HS256, HS384 or HS512. Sign with RS256, ES256 or EdDSA."]
+        : [];
 
     internal override void Normalize()
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Cli.Flags;
@@ -72,10 +71,12 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
         {
             return Array.Exists(_kubernetes, each => each.Flag.IsSet(call.Flags))
                 ? throw new CliFailure("Cannot use command line arguments with '-config' flags")
-                : Parse(call.ReadText(text, "Error loading configuration file"));
+                : Parse(call, call.ReadText(text, "Error loading configuration file"));
         }
 
-        object? config = current.ValueKind == JsonValueKind.Object ? Parse(current.GetRawText()) : null;
+        object? config = current.ValueKind == JsonValueKind.Object ? Parse(call, current.GetRawText()) : null;
+        foreach ((StringFlag flag, _) in _kubernetes)
+            call.Line.NoEffect(type != "kubernetes", " unless the type is kubernetes", flag);
         if (type != "kubernetes")
             return config;
         var fields = config as SortedList<string, object?> ?? new SortedList<string, object?>(StringComparer.Ordinal);
@@ -90,11 +91,11 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
         return fields;
     }
 
-    private static object? Parse(string json)
+    private static object? Parse(AclCall call, string json)
     {
         try
         {
-            return new GoJsonReader(Encoding.UTF8.GetBytes(json)).ReadAny();
+            return TextArgument.OpenJson(json, call.Line).ReadAny();
         }
         catch (GoJsonException wrong)
         {

@@ -26,7 +26,10 @@ internal sealed class AwsLoginFlags
     private readonly StringFlag _session = new("aws-session-token", "Session token of a temporary access key.");
 
     /// <summary>All of them, to declare on the command.</summary>
-    public IEnumerable<CliFlag> All => [_isAsked, _hasEntity, _endpoint, _iamEndpoint, _region, _serverId, _keyId, _secret, _session];
+    public IEnumerable<CliFlag> All => [_isAsked, .. Details];
+
+    /// <summary>The flags that say how the token is made.</summary>
+    public CliFlag[] Details => [_hasEntity, _endpoint, _iamEndpoint, _region, _serverId, _keyId, _secret, _session];
 
     /// <summary>Whether the login is with an AWS identity.</summary>
     public bool IsAsked(ParseResult flags) => _isAsked.Get(flags);
@@ -34,6 +37,7 @@ internal sealed class AwsLoginFlags
     /// <summary>Makes the credentials.</summary>
     public async Task<string> MakeTokenAsync(AclCall call)
     {
+        call.Line.NoEffect(!_hasEntity.Get(call.Flags), " without -aws-include-entity", _iamEndpoint);
         var client = new CloudClient(call.Io.Time, call.Io.Environment, File.ReadAllBytesAsync);
         try
         {

@@ -13,6 +13,7 @@ internal sealed class LoginCommand : AclCommand
 
     private readonly StringFlag _method;
     private readonly StringFlag _sink;
+    private readonly StringFlag _type;
     private readonly StringFlag _bearer;
     private readonly MapFlag _meta;
     private readonly AwsLoginFlags _aws = new();
@@ -24,7 +25,7 @@ internal sealed class LoginCommand : AclCommand
         _sink = Declare(new StringFlag("token-sink-file", "File that takes the secret id of the new token."));
         _bearer = Declare(new StringFlag("bearer-token-file", "File with the credentials that the auth method asks for, such as a JWT."));
         _meta = Declare(new MapFlag("meta", "Metadata key=value that is noted in the description of the token. May be given several times."));
-        Declare(new StringFlag("type", "Type of the auth method. It is not needed: the agent knows it."));
+        _type = Declare(new StringFlag("type", "Type of the auth method. It is not needed: the agent knows it."));
         DeclareAll(_aws.All);
     }
 
@@ -44,12 +45,18 @@ internal sealed class LoginCommand : AclCommand
     protected override bool SendsToken => false;
 
     /// <inheritdoc/>
+    protected override bool ReadsArguments => true;
+
+    /// <inheritdoc/>
     protected override async Task<int> RunAsync(AclCall call)
     {
         if (call.Arguments.Count > 0)
             throw new CliFailure(SurplusWords);
         string method = Required(call, _method);
         string sink = Required(call, _sink);
+        call.Line.NoEffect(true, ": the agent knows the type of the auth method", _type);
+        call.Line.NoEffect(_aws.IsAsked(call.Flags), " with -aws-auto-bearer-token", _bearer);
+        call.Line.NoEffect(!_aws.IsAsked(call.Flags), " without -aws-auto-bearer-token", _aws.Details);
         string bearer = _aws.IsAsked(call.Flags) ? await _aws.MakeTokenAsync(call).ConfigureAwait(false) : ReadBearer(Required(call, _bearer));
         byte[] body = CompactJson.ObjectBytesOf(json =>
         {

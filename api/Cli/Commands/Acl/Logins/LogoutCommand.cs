@@ -22,12 +22,15 @@ internal sealed class LogoutCommand : AclCommand
         """;
 
     /// <inheritdoc/>
+    protected override bool ReadsArguments => true;
+
+    /// <inheritdoc/>
     protected override async Task<int> RunAsync(AclCall call)
     {
         if (call.Arguments.Count > 0)
             throw new CliFailure(LoginCommand.SurplusWords);
         if (_opensBrowser.Get(call.Flags))
-            call.Io.Error.WriteLine("Warning: -open-browser has no effect, because Praetor has no logins with OIDC");
+            call.Line.Warn("-open-browser has no effect, because Praetor has no logins with OIDC");
         await call.SendAsync(HttpMethod.Post, "/v1/acl/logout", null, "Error destroying token").ConfigureAwait(false);
         return ExitCode.Success;
     }

@@ -32,6 +32,7 @@ internal abstract class PolicyWriteCommand : AclObjectCommand
         string id = stored.Text("ID");
         string description = _description.IsSet(call.Flags) ? _description.Get(call.Flags) : current.Text("Description");
         string rules = _rules.IsSet(call.Flags) ? call.ReadText(_rules.Get(call.Flags), "Error loading rules") : current.Text("Rules");
+        call.WarnOfRules(rules);
         string[] datacenters = _datacenters.IsSet(call.Flags) ? _datacenters.Get(call.Flags) : current.Strings("Datacenters");
         byte[] body = CompactJson.ObjectBytesOf(json =>
         {

@@ -24,7 +24,11 @@ internal abstract class RoleWriteCommand : AclObjectCommand
     protected StringFlag DescriptionFlag { get; }
 
     /// <summary>What the flags grant.</summary>
-    protected async Task<AclGrants> ReadGrantsAsync(AclCall call) => await _grants.ReadAsync(call).ConfigureAwait(false) with { Templates = _templates.Read(call) };
+    protected async Task<AclGrants> ReadGrantsAsync(AclCall call)
+    {
+        TemplateFlags.WarnOfVariables(call, _templates);
+        return await _grants.ReadAsync(call).ConfigureAwait(false) with { Templates = _templates.Read(call) };
+    }
 
     /// <summary>Sends the role and prints what the agent answers. A new one has no stored version.</summary>
     protected async Task SendAsync(AclCall call, JsonElement stored, string name, string description, AclGrants grants, string failure)

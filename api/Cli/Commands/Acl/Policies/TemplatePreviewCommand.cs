@@ -40,9 +40,10 @@ internal sealed class TemplatePreviewCommand : TemplateCommand
             throw new CliFailure("Must specify either the -name or -file parameters", hasHelp: true);
         if (name.Length > 0 && file.Length > 0)
             throw new CliFailure(OnlyOne);
+        call.Line.NoEffect(file.Length > 0, " with -file", _variables);
         AclTemplateUse use = name.Length > 0
             ? new AclTemplateUse(name, TemplateFlags.ReadVariable(_variables.Get(call.Flags)), [])
-            : TemplateFlags.ReadFile(file) is [var only] ? only : throw new CliFailure(OnlyOne);
+            : TemplateFlags.ReadFile(file, call.Line) is [var only] ? only : throw new CliFailure(OnlyOne);
         string path = $"/v1/acl/templated-policy/preview/{ApiQuery.EscapePath(use.Template)}";
         byte[] body = CompactJson.BytesOf(json => AclGrants.WriteVariable(json, use.Variable));
         Show(call, AclKind.Policy,

@@ -46,6 +46,7 @@ internal sealed class TokenCreateCommand : AclObjectCommand
     /// <inheritdoc/>
     protected override async Task ShowAsync(AclCall call)
     {
+        TemplateFlags.WarnOfVariables(call, _templates);
         AclGrants grants = await _grants.ReadAsync(call).ConfigureAwait(false) with { Templates = _templates.Read(call) };
         if (grants.IsEmpty)
         {

@@ -19,7 +19,11 @@ internal sealed class TokenFlags
     /// <summary>The accessor id; ends the command if none is given.</summary>
     public Task<string> FindAsync(AclCall call, string missing = "Must specify the -accessor-id parameter")
     {
+        call.Line.NoEffect(_accessorId.Get(call.Flags).Length > 0, " beside -accessor-id", _id);
         string id = _accessorId.Get(call.Flags) is { Length: > 0 } given ? given : _id.Get(call.Flags);
         return id.Length == 0 ? throw new CliFailure(missing) : AclKind.Token.ResolveAsync(call, id, "Error determining token ID");
     }
+
+    /// <summary>Warns of these flags, for a command that has its token from elsewhere.</summary>
+    public void Ignore(AclCall call, string when) => call.Line.NoEffect(true, when, _accessorId, _id);
 }

@@ -41,6 +41,7 @@ internal sealed class TokenReadCommand : AclObjectCommand
         {
             if (isExpanded)
                 throw new CliFailure("Cannot use both -expanded and -self. Instead, use -expanded and -accessor-id=<accessor id>.");
+            _token.Ignore(call, " with -self");
             Show(call, AclKind.Token, await call.GetAsync(new ApiQuery(AclKind.Token.PathOf("self")), "Error reading token").ConfigureAwait(false));
             return;
         }

@@ -57,6 +57,7 @@ internal sealed class TokenUpdateCommand : AclObjectCommand
         string id = await _token.FindAsync(call, "Cannot update a token without specifying the -accessor-id parameter").ConfigureAwait(false);
         AclGrants given = await _given.ReadAsync(call).ConfigureAwait(false);
         AclGrants added = await _added.ReadAsync(call).ConfigureAwait(false);
+        TemplateFlags.WarnOfVariables(call, _replacingTemplates, _addedTemplates);
         var (replacing, templates) = (_replacingTemplates.Read(call), _addedTemplates.Read(call));
         JsonElement current = await call.GetAsync(new ApiQuery(AclKind.Token.PathOf(id)), "Error when retrieving current token").ConfigureAwait(false);
         current = await call.OriginalOfAsync(AclKind.Token, current).ConfigureAwait(false);

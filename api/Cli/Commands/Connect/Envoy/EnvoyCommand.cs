@@ -64,6 +64,9 @@ internal sealed class EnvoyCommand : ClientCommand
         """;
 
     /// <inheritdoc/>
+    protected override bool PassesTlsOn => true;
+
+    /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         using ConsulClient client = Connect(call);
@@ -77,7 +80,7 @@ internal sealed class EnvoyCommand : ClientCommand
             if (runs && !_anyVersion.Get(call.Flags))
                 await EnvoyProcess.CheckAsync(binary, call.Io.Time, cancellation).ConfigureAwait(false);
             BootstrapRequest request = await RequestAsync(call, client, choice, cancellation).ConfigureAwait(false);
-            string bootstrap = EnvoyBootstrap.Write(request, line => Warn(call, line));
+            string bootstrap = EnvoyBootstrap.Write(request, call.Warn);
             await RegisteredProxy.ClaimMetricsPortAsync(client, request, cancellation).ConfigureAwait(false);
             if (!runs)
             {
@@ -87,7 +90,7 @@ internal sealed class EnvoyCommand : ClientCommand
 
             // With -bootstrap the agent is not dialed, because the file may be meant for another network.
             if (await HostLookups.DialAsync(request.Agent, call.Io.Time).ConfigureAwait(false) is { } cause)
-                Warn(call, $"the agent's gRPC port {request.Agent} cannot be reached, and Envoy will wait for it: {cause}");
+                call.Warn($"the agent's gRPC port {request.Agent} cannot be reached, and Envoy will wait for it: {cause}");
             LogStep(call, $"running {binary}");
             EnvoyProcess.Exec(binary, bootstrap, request.Token, call.Arguments);
             return ExitCode.Failure;
@@ -97,8 +100,6 @@ internal sealed class EnvoyCommand : ClientCommand
             return call.Io.Fail(wrong.Message);
         }
     }
-
-    private static void Warn(CliCall call, string line) => call.Io.Error.WriteLine($"Warning: {line}");
 
     private void LogStep(CliCall call, string step)
     {
@@ -120,24 +121,18 @@ internal sealed class EnvoyCommand : ClientCommand
         if (error is not null)
             throw new FormatException(error);
 
-        NoEffect(true, "", _oldVersion);
-        NoEffect(prints, " with -bootstrap", _binary, _anyVersion);
-        NoEffect(!isGateway, " without -gateway", _service);
-        NoEffect(!registers && GivenId(call).Length > 0 && isGateway, " with -proxy-id and without -register", _service);
-        NoEffect(isGateway || GivenId(call).Length > 0, " beside a proxy's id or -gateway", _sidecarFor);
-        NoEffect(!registers, " without -register", _gateway.OnlyForRegistration);
-        NoEffect(_readyPort.Get(call.Flags) == 0, " without -envoy-ready-bind-port", _readyAddress);
-        NoEffect(_readyAddress.Get(call.Flags).Length == 0, " without -envoy-ready-bind-address", _readyPort);
+        call.NoEffect(true, "", _oldVersion);
+        call.NoEffect(prints, " with -bootstrap", _binary, _anyVersion);
+        call.NoEffect(!isGateway, " without -gateway", _service);
+        call.NoEffect(!registers && GivenId(call).Length > 0 && isGateway, " with -proxy-id and without -register", _service);
+        call.NoEffect(isGateway || GivenId(call).Length > 0, " beside a proxy's id or -gateway", _sidecarFor);
+        call.NoEffect(!registers, " without -register", _gateway.OnlyForRegistration);
+        call.NoEffect(_readyPort.Get(call.Flags) == 0, " without -envoy-ready-bind-port", _readyAddress);
+        call.NoEffect(_readyAddress.Get(call.Flags).Length == 0, " without -envoy-ready-bind-address", _readyPort);
         if (prints && call.Arguments.Count > 0)
-            Warn(call, "arguments for Envoy have no effect with -bootstrap");
+            call.Warn("arguments for Envoy have no effect with -bootstrap");
         if (_adminLog.Get(call.Flags) is not ("" or BootstrapRequest.NoLog))
-            Warn(call, "-admin-access-log-path is deprecated; use AccessLogs of proxy-defaults");
-
-        void NoEffect(bool applies, string when, params CliFlag[] flags)
-        {
-            foreach (CliFlag flag in flags.Where(flag => applies && flag.IsSet(call.Flags)))
-                Warn(call, $"-{flag.Name} has no effect{when}");
-        }
+            call.Warn("-admin-access-log-path is deprecated; use AccessLogs of proxy-defaults");
     }
 
     private async Task<ProxyChoice> ChooseAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
@@ -175,14 +170,14 @@ internal sealed class EnvoyCommand : ClientCommand
         }
 
         if (http.Token is null && await HasAclsAsync(client, cancellation).ConfigureAwait(false))
-            Warn(call, "Envoy gets no token, and access control is on: it needs one with service:write for its service");
+            call.Warn("Envoy gets no token, and access control is on: it needs one with service:write for its service");
         string node = _nodeName.Get(call.Flags);
         RegisteredProxy proxy = await RegisteredProxy.ReadAsync(client, choice.Id, node, cancellation).ConfigureAwait(false);
         LogStep(call, $"it is a {proxy.Kind} for {proxy.Service} in {proxy.Datacenter}");
         if (_gateway.Kind(call) is { Length: > 0 } kind && kind != proxy.Kind)
-            Warn(call, $"-gateway does not change what {GoQuote.Quote(choice.Id)} is registered as: {proxy.Kind}");
+            call.Warn($"-gateway does not change what {GoQuote.Quote(choice.Id)} is registered as: {proxy.Kind}");
         if (choice.Registration is null && _gateway.Address.IsSet(call.Flags) && !IsReadyAtAddress(call, ReadyKind(call, proxy)))
-            Warn(call, "-address has no effect here: it is for -register, or for /ready of an ingress gateway");
+            call.Warn("-address has no effect here: it is for -register, or for /ready of an ingress gateway");
         return new BootstrapRequest
         {
             ProxyId = choice.Id,
@@ -194,7 +189,7 @@ internal sealed class EnvoyCommand : ClientCommand
             CaPem = caPem,
             Admin = admin,
             AdminLogPath = Texts.FirstOf(_adminLog.Get(call.Flags), BootstrapRequest.NoLog),
-            AccessLogs = await RegisteredProxy.AccessLogsAsync(client, line => Warn(call, line), call.Io.Time, cancellation)
+            AccessLogs = await RegisteredProxy.AccessLogsAsync(client, call.Warn, call.Io.Time, cancellation)
                 .ConfigureAwait(false),
             Ready = ready ?? Ready(call, ReadyKind(call, proxy)),
             ScrapePath = scrapePath,

@@ -34,6 +34,7 @@ internal sealed class ProxyCommand : ClientCommand
         + "signal.", MeshSettings.DefaultDrainTime);
     private readonly DurationFlag _tcpIdleTimeout =
         new("tcp-idle-timeout", "How long a TCP session may be idle; 0 for no limit.", MeshSettings.DefaultTcpIdleTimeout);
+    private readonly StringFlag _profiles = new("pprof-addr", "Accepted for compatibility; there are no Go profiles.");
     private readonly GatewayFlags _gateway = new();
     private readonly PodFlags _pod = new();
 
@@ -42,7 +43,7 @@ internal sealed class ProxyCommand : ClientCommand
     {
         DeclareAll([.. OfAgent, .. _pod.All]);
         DeclareAll([_logLevel, _logJson, _drainTime, _tcpIdleTimeout]);
-        Declare(new StringFlag("pprof-addr", "Accepted for compatibility; there are no Go profiles."));
+        Declare(_profiles);
     }
 
     /// <summary>The flags that describe a proxy beside an agent.</summary>
@@ -71,6 +72,7 @@ internal sealed class ProxyCommand : ClientCommand
             return call.Io.Fail("-tcp-idle-timeout must not be negative");
         if (!LogLevels.TryParse(_logLevel.Get(call.Flags), out LogLevel level))
             return call.Io.Fail(LogLevels.Refusal(_logLevel.Get(call.Flags)));
+        call.NoEffect(true, ": there are no Go profiles", _profiles);
         if (_pod.AreGiven(call))
             return await RunInPodAsync(call, level, cancellation).ConfigureAwait(false);
         using ConsulClient client = Connect(call);
@@ -117,6 +119,7 @@ internal sealed class ProxyCommand : ClientCommand
     private async Task<ProxyChoice> ChooseAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
     {
         string id = Texts.FirstOf(_proxyId.Get(call.Flags), call.Io.Environment("CONNECT_PROXY_ID")), service = _service.Get(call.Flags);
+        WarnOfOtherModes(call, id);
         if (await _gateway.ChooseAsync(call, client, id, service, _register.Get(call.Flags), cancellation).ConfigureAwait(false) is { } gateway)
             return gateway;
         if (id.Length > 0)
@@ -125,6 +128,18 @@ internal sealed class ProxyCommand : ClientCommand
             return service.Length > 0 ? FromFlags(call, service) : throw new FormatException("-service or -proxy-id must be specified so that proxy can configure itself.");
         id = await ProxyChoice.FindSidecarAsync(client, owner, cancellation).ConfigureAwait(false);
         return ProxyChoice.Registered(id, $"Sidecar for ID: {owner}");
+    }
+
+    /// <summary>The first of -gateway, -proxy-id, -sidecar-for and -service says what the proxy is.</summary>
+    private void WarnOfOtherModes(CliCall call, string id)
+    {
+        bool isGateway = _gateway.Kind(call).Length > 0, registers = _register.Get(call.Flags);
+        bool isRegistered = id.Length > 0 || call.FlagOrVariable(_sidecarFor, "CONNECT_SIDECAR_FOR") is not null;
+        call.NoEffect(isGateway || id.Length > 0, " beside a proxy's id or -gateway", _sidecarFor);
+        call.NoEffect(isGateway ? id.Length > 0 && !registers : isRegistered, " for a registered proxy", _service);
+        call.NoEffect(isGateway || isRegistered, " for a registered proxy or a gateway", _serviceAddress, _listen, _upstreams, _registerId);
+        call.NoEffect(!isGateway && !isRegistered && _listen.Get(call.Flags).Length == 0, " without -listen", _serviceAddress);
+        call.NoEffect(!(isGateway && registers), " without -gateway and -register", [_gateway.Address, .. _gateway.OnlyForRegistration]);
     }
 
     private ProxyChoice FromFlags(CliCall call, string service)

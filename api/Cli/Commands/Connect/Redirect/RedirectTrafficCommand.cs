@@ -51,6 +51,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
+        call.IgnoreArguments();
         bool isRegistered = _proxy.Get(call.Flags).Length > 0;
         if (_user.Get(call.Flags).Length == 0)
             return call.Io.Fail("-proxy-uid is required");
@@ -58,6 +59,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
             return call.Io.Fail("either -proxy-id or -proxy-inbound-port are required");
         if (isRegistered && (_inbound.Get(call.Flags) != 0 || _outbound.Get(call.Flags) is not (0 or Redirection.DefaultOutboundPort)))
             return call.Io.Fail("-proxy-inbound-port and -proxy-outbound-port cannot be used with -proxy-id: the ports are taken from the registration");
+        call.NoEffect(!isRegistered, " without -proxy-id", _node);
         Redirection rules = isRegistered ? await OfRegistrationAsync(call, cancellation).ConfigureAwait(false) : OfFlags(call);
         if ((rules.Problem() ?? await new Firewall(_namespace.Get(call.Flags)).ApplyAsync(rules, cancellation).ConfigureAwait(false)) is { } error)
             return call.Io.Fail($"Error setting up traffic redirection rules: {error}");
