@@ -88,7 +88,8 @@ public sealed class ConnectCommandTests
         string file = Path.Combine(directory.Path, "ca.json");
         await File.WriteAllTextAsync(file, """{"provider": "consul", "Config": {"LeafCertTTL": "24h"}, "Comment": 1}""", TestContext.Current.CancellationToken);
 
-        Assert.Equal((0, "Configuration updated!\n", ""), await RunAsync(agent, ["connect", "ca", "set-config", $"-config-file={file}", .. force ? ["-force-without-cross-signing"] : Array.Empty<string>()]));
+        Assert.Equal((0, "Configuration updated!\n", "Warning: the unknown field \"Comment\" is ignored\n"), await RunAsync(agent,
+            ["connect", "ca", "set-config", $"-config-file={file}", .. force ? ["-force-without-cross-signing"] : Array.Empty<string>()]));
         Assert.Equal($$$"""{"Provider":"consul","Config":{"LeafCertTTL":"24h"},"ForceWithoutCrossSigning":{{{(force ? "true" : "false")}}}}""", agent.Bodies[^1]);
     }
 

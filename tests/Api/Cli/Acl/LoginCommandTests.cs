@@ -160,7 +160,8 @@ public sealed class LoginCommandTests : AclCommandTests, IDisposable
 
         var (code, console, agent) = await RunAsync("POST /v1/acl/login", PlainToken, "login", "-method=j", "-token=old", "-token-file=/nowhere", "-meta=k=v", "-token-sink-file", sink, "-bearer-token-file", bearer);
 
-        Assert.Equal((0, "", ""), (code, console.Output, console.Error));
+        Assert.Equal((0, ""), (code, console.Output));
+        Assert.Equal("Warning: -token has no effect on this command\nWarning: -token-file has no effect on this command\n", console.Error);
         Assert.Equal("""{"AuthMethod":"j","BearerToken":"a.b.c","Meta":{"k":"v"}}""", agent.Bodies[0]);
         Assert.DoesNotContain(agent.Headers, static header => header.StartsWith("X-Consul-Token", StringComparison.OrdinalIgnoreCase));
         Assert.Equal(Secret, await File.ReadAllTextAsync(sink, TestContext.Current.CancellationToken));

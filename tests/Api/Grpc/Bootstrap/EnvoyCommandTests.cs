@@ -170,7 +170,8 @@ public sealed class EnvoyCommandTests(EnvoyCommandTests.Agents agents) : IClassF
     [InlineData(Sidecar + " -bootstrap=false -envoy-binary=/none", "Couldn't find envoy binary")]
     public async Task Wrong_flags_are_an_error_and_nothing_is_printed(string flags, string error)
     {
-        (int code, string output, string said) = await RunAsync($"-bootstrap -token={Root} {flags}");
+        string bootstrap = flags.Contains("-bootstrap", StringComparison.Ordinal) ? "" : "-bootstrap";
+        (int code, string output, string said) = await RunAsync($"{bootstrap} -token={Root} {flags}");
 
         Assert.Equal((1, ""), (code, output));
         Assert.StartsWith(error, said, StringComparison.Ordinal);
