@@ -13,6 +13,12 @@ public sealed record ApiAnswer(int Status, byte[] Body, string? TransportError =
     /// <summary>X-Consul-Index; 0 if there is none.</summary>
     public long Index { get; init; }
 
+    /// <summary>True if the agent says that rights have left rows out. It never says so to an anonymous caller.</summary>
+    public bool IsFiltered { get; init; }
+
+    /// <summary>True if the agent's default policy of ACLs is deny.</summary>
+    public bool DeniesByDefault { get; init; }
+
     /// <summary>Null if the request succeeded, else the text that commands put after their own prefix (cli 6).</summary>
     public string? Error => TransportError
         ?? (Status is >= 200 and <= 299 ? null : $"Unexpected response code: {Status} ({Encoding.UTF8.GetString(Body)})");

@@ -52,6 +52,12 @@ public sealed class ConsulClient : IDisposable
     /// <summary>Sent with each request. Change them only while none is under way.</summary>
     public Dictionary<string, string> Headers { get; } = [];
 
+    /// <summary>False if requests are anonymous, or get the agent's default token.</summary>
+    public bool HasToken => (_settings.TokenSource?.Invoke() ?? _settings.Token) is not (null or "" or "anonymous");
+
+    /// <summary>True if requests go over HTTPS.</summary>
+    public bool UsesTls => _endpoint.BaseUri.Scheme == Uri.UriSchemeHttps;
+
     /// <summary>A blocking query must not wait longer, or its server is taken to be silent.</summary>
     internal TimeSpan LongestWait => _watched?.LongestWait ?? TimeSpan.MaxValue;
 
@@ -111,7 +117,7 @@ public sealed class ConsulClient : IDisposable
                 return await _watched.ExchangeAsync(method, target, WithinAsync, cancellation).ConfigureAwait(false);
             using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseContentRead, cancellation).ConfigureAwait(false);
             var content = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-            return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
+            return AnswerOf(response, content);
         }
         catch (HttpRequestException e)
         {
@@ -123,7 +129,7 @@ public sealed class ConsulClient : IDisposable
             using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseHeadersRead, limit.Token)
                 .ConfigureAwait(false);
             byte[] content = await limit.ReadAsync(response.Content).ConfigureAwait(false);
-            return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
+            return AnswerOf(response, content);
         }
     }
 
@@ -145,8 +151,15 @@ public sealed class ConsulClient : IDisposable
         }
     }
 
-    private static long IndexOf(HttpResponseMessage response) =>
-        response.Headers.TryGetValues("X-Consul-Index", out var values) && ulong.TryParse(values.First(), out var index) ? (long)index : 0;
+    private static ApiAnswer AnswerOf(HttpResponseMessage response, byte[] content) => new((int)response.StatusCode, content)
+    {
+        Index = ulong.TryParse(HeaderOf(response, "X-Consul-Index"), out ulong index) ? (long)index : 0,
+        IsFiltered = HeaderOf(response, "X-Consul-Results-Filtered-By-ACLs") == "true",
+        DeniesByDefault = HeaderOf(response, "X-Consul-Default-ACL-Policy") == "deny",
+    };
+
+    private static string? HeaderOf(HttpResponseMessage response, string name) =>
+        response.Headers.TryGetValues(name, out IEnumerable<string>? values) ? values.First() : null;
 
     private string TargetOf(ApiQuery query) => _endpoint.PathPrefix + query
         .WithOptional("dc", _settings.Datacenter)
@@ -164,7 +177,7 @@ public sealed class ConsulClient : IDisposable
         foreach ((string name, string value) in Headers)
             request.Headers.TryAddWithoutValidation(name, value);
         // The library takes the name that it verifies from here; the agent does not look at it.
-        if (_settings.TlsServerName is { } serverName && _endpoint.BaseUri.Scheme == Uri.UriSchemeHttps)
+        if (_settings.TlsServerName is { } serverName && UsesTls)
             request.Headers.Host = serverName;
         if ((_settings.TokenSource?.Invoke() ?? _settings.Token) is { Length: > 0 } token)
             request.Headers.TryAddWithoutValidation(TokenHeader, token);

@@ -4,6 +4,8 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Codec;
+using Praetor.Core.Doctor;
 using Praetor.Runtime;
 
 namespace Praetor.Api.Hosting;
@@ -11,8 +13,16 @@ namespace Praetor.Api.Hosting;
 /// <summary>Takes the failures of an agent's duties to its log, its metrics and the doctor. Thread-safe.</summary>
 internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
 {
+    /// <summary>Each cause of a duty is a finding of its own.</summary>
+    private const int MaxCauses = 5;
+
+    private const int MaxCauseLength = 500;
+
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Also the lock for itself and for <see cref="_states"/>.</summary>
     private readonly Dictionary<string, History> _byDuty = [];
+    private readonly Dictionary<DutyState, FailingState> _states = [];
     private readonly ChangeSignal _failed = new();
     private volatile Counter<long>? _counter;
 
@@ -24,6 +34,16 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
 
     /// <summary>Completes at the next failure.</summary>
     public Task Next => _failed.Next;
+
+    /// <summary>True while a failure may become lasting by time alone, without <see cref="Next"/>.</summary>
+    public bool IsUndecided
+    {
+        get
+        {
+            lock (_byDuty)
+                return _states.Count > 0;
+        }
+    }
 
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
@@ -48,11 +68,11 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
         // Counter [duty]: Failures of background tasks, which then restart.
         _counter = meter.CreateCounter<long>("background.failed");
         _counter.Add(0);
-        // Gauge: Background tasks that keep failing. The doctor names them, and so does the label of `background.failed`.
+        // Gauge: Background tasks that keep failing, such as the reload, a watch or replication. The doctor names them.
         meter.CreateObservableGauge("background.failing", () => (long)Lasting().Count);
     }
 
-    /// <summary>Returns the names of the duties that keep failing, in order.</summary>
+    /// <summary>Returns the names of the duties that keep failing, in order, but the reload first: gossip has room for few.</summary>
     public List<string> Lasting()
     {
         List<string> names = [];
@@ -63,10 +83,21 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
                 if (history.Faults.KeepsFailing(NowMs))
                     names.Add(name);
             }
+
+            names.AddRange(LastingStates().Select(static each => each.Name));
         }
 
-        names.Sort(StringComparer.Ordinal);
-        return names;
+        return [.. names.Distinct().OrderBy(static name => name != DutyChecks.Reload).ThenBy(static name => name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Returns the first causes of a duty that keeps failing, each as one line. Only a <see cref="DutyState"/> has one.</summary>
+    public List<string> CausesOf(string duty)
+    {
+        lock (_byDuty)
+        {
+            IEnumerable<string> causes = LastingStates().Where(each => each.Name == duty).Select(static each => each.Cause);
+            return [.. causes.Distinct().Order(StringComparer.Ordinal).Take(MaxCauses).Select(AsLine)];
+        }
     }
 
     /// <summary>Logs and counts a failure.</summary>
@@ -77,7 +108,10 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
     {
         try
         {
-            Note(failure, target);
+            if (failure.State is { } state)
+                NoteState(state, failure);
+            else
+                Note(failure, target);
         }
         catch (OutOfMemoryException)
         {
@@ -92,6 +126,41 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
     private static bool HasOtherFinding(Exception cause) =>
         cause is not (ObjectDisposedException or SocketException)
         && (FailureLevel.IsExpected(cause) || FailedWrite.CanRetry(cause) || cause.ToFailure().IsOfToken);
+
+    private static string AsLine(string cause)
+    {
+        string line = string.Join(' ', cause.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries));
+        return GoQuote.Printable(line[..Math.Min(line.Length, MaxCauseLength)]);
+    }
+
+    /// <summary>Also forgets those that have lapsed. Call it under the lock.</summary>
+    private List<FailingState> LastingStates()
+    {
+        long nowMs = NowMs;
+        List<FailingState> lasting = [];
+        foreach ((DutyState state, FailingState failing) in _states)
+        {
+            if (failing.HasLapsed(nowMs))
+                _states.Remove(state);
+            else if (failing.Lasts(nowMs))
+                lasting.Add(failing);
+        }
+
+        return lasting;
+    }
+
+    private void NoteState(DutyState state, DutyFailure failure)
+    {
+        lock (_byDuty)
+        {
+            long nowMs = NowMs;
+            long firstMs = _states.Remove(state, out FailingState? before) && !before.HasLapsed(nowMs) ? before.FirstMs : nowMs;
+            if (failure.Outcome == DutyOutcome.Lasts)
+                _states[state] = new FailingState(state, failure.Name, failure.Cause.Message, firstMs, nowMs);
+        }
+
+        _failed.Raise();
+    }
 
     private void Note(DutyFailure failure, ILogger target)
     {
@@ -130,6 +199,14 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
 
     [LoggerMessage(EventId = 308, Message = "background duty failed, beginning again: duty={Duty}")]
     private static partial void LoopFailed(ILogger logger, LogLevel level, Exception cause, string duty);
+
+    private sealed record FailingState(DutyState State, string Name, string Cause, long FirstMs, long LastMs)
+    {
+        public bool HasLapsed(long nowMs) => State.Lapse is { } lapse && nowMs - LastMs > lapse.TotalMilliseconds;
+
+        /// <summary>Work that cannot tell its success is only known to have failed until its last report.</summary>
+        public bool Lasts(long nowMs) => (State.Lapse is null ? nowMs : LastMs) - FirstMs >= State.Patience.TotalMilliseconds;
+    }
 
     private sealed class History
     {

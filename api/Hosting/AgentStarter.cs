@@ -94,7 +94,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         await services.StartAsync(cancellation).ConfigureAwait(false);
 
         IDnsListener? dns = listeners.Dns ?? DnsApi.Start(context, datacenter);
-        var watches = new ConfiguredWatches(context, services.Agent);
+        var watches = new ConfiguredWatches(context, services.Agent, datacenter.Callers);
         context.Watches = watches;
         var leave = new GracefulLeave(context, datacenter, proxies);
         var reload = new ConfigReload(context, certificates, services, watches);
@@ -122,7 +122,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         context.Keep(context.Kubernetes).Start(datacenter, leave);
         RenewCertificate();
         whenWhole?.Invoke(http.Server);
-        _autoReload.Start(reload.RunAsync);
+        _autoReload.Start(reload.RunAutomaticAsync);
         SecretsTag.Start(context, certificates, datacenter.Pools, services.Agent);
         proxies?.PassOnAtStop();
         _isServing = true;

@@ -15,8 +15,8 @@ internal sealed class AutoReload(AgentContext context)
 
     private readonly FileStamps? _atStart = context.Config.AutoReload ? FileStamps.Of(WatchedFiles(context)) : null;
 
-    /// <summary>Loads the configuration, and applies what <paramref name="restrict"/> leaves of it. Returns null or the error.</summary>
-    public delegate Task<string?> Reload(Func<AgentConfig, AgentConfig> restrict, CancellationToken cancellation);
+    /// <summary>Loads the configuration, and applies it <see cref="WithoutSecurityChanges"/>. Returns null or the error.</summary>
+    public delegate Task<string?> Reload(CancellationToken cancellation);
 
     /// <summary>Starts to watch the files if configured.</summary>
     public void Start(Reload reload)
@@ -38,7 +38,7 @@ internal sealed class AutoReload(AgentContext context)
             if (!isStill || now.Equals(loaded))
                 continue;
             loaded = now;
-            if (await reload(config => WithoutSecurityChanges(context, config), cancellation).ConfigureAwait(false) is { } error)
+            if (await reload(cancellation).ConfigureAwait(false) is { } error)
                 HostLog.AutoReloadFailed(context.Log, error);
         }
     }
@@ -58,16 +58,27 @@ internal sealed class AutoReload(AgentContext context)
     public static AgentConfig WithoutSecurityChanges(AgentContext context, AgentConfig loaded)
     {
         AgentConfig now = context.Loaded;
-        TlsSettings tls = now.Tls with
-        {
-            InternalRpc = WithFilesOf(now.Tls.InternalRpc, loaded.Tls.InternalRpc),
-            Https = WithFilesOf(now.Tls.Https, loaded.Tls.Https),
-            Grpc = WithFilesOf(now.Tls.Grpc, loaded.Tls.Grpc),
-        };
-        if (now.EncryptVerifyIncoming != loaded.EncryptVerifyIncoming || now.EncryptVerifyOutgoing != loaded.EncryptVerifyOutgoing || !IsSame(tls, loaded.Tls))
+        if (ChangesSecurity(now, loaded))
             HostLog.NotAutomatic(context.Log);
-        return loaded with { EncryptVerifyIncoming = now.EncryptVerifyIncoming, EncryptVerifyOutgoing = now.EncryptVerifyOutgoing, Tls = tls };
+        return loaded with
+        {
+            EncryptVerifyIncoming = now.EncryptVerifyIncoming,
+            EncryptVerifyOutgoing = now.EncryptVerifyOutgoing,
+            Tls = WithFilesOf(now.Tls, loaded.Tls),
+        };
     }
+
+    /// <summary>True if an automatic reload leaves out a change.</summary>
+    public static bool ChangesSecurity(AgentConfig now, AgentConfig loaded) =>
+        now.EncryptVerifyIncoming != loaded.EncryptVerifyIncoming || now.EncryptVerifyOutgoing != loaded.EncryptVerifyOutgoing
+        || !IsSame(WithFilesOf(now.Tls, loaded.Tls), loaded.Tls);
+
+    private static TlsSettings WithFilesOf(TlsSettings now, TlsSettings loaded) => now with
+    {
+        InternalRpc = WithFilesOf(now.InternalRpc, loaded.InternalRpc),
+        Https = WithFilesOf(now.Https, loaded.Https),
+        Grpc = WithFilesOf(now.Grpc, loaded.Grpc),
+    };
 
     private static TlsInterfaceSettings WithFilesOf(TlsInterfaceSettings now, TlsInterfaceSettings loaded) =>
         now with { CertFile = loaded.CertFile, KeyFile = loaded.KeyFile };

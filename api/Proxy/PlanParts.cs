@@ -7,6 +7,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
@@ -20,6 +21,8 @@ namespace Praetor.Api.Proxy;
 /// <summary>Turns setups into rules, and owns the parts that outlast a plan. A part that cannot be made is logged, and what needs it refuses calls. Not thread-safe.</summary>
 internal sealed class PlanParts(ProxyServices services)
 {
+    private static readonly DutyState s_accessLogs = DutyState.Lapsing("access logs");
+
     private readonly Kept<Cluster> _clusters = new(static cluster => cluster.Remove());
     private readonly Kept<AccessLog?> _logs = new(static log => log?.Dispose());
     private readonly Kept<Credential?> _credentials = new();
@@ -242,6 +245,7 @@ internal sealed class PlanParts(ProxyServices services)
 
     private void NoteLogFailure(Exception error)
     {
+        s_accessLogs.Set(error.Message);
         if (_logFailures.IsDue())
             ProxyLog.Unusable(services.Log, "access logs", error.Message);
     }

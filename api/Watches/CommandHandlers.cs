@@ -31,7 +31,8 @@ internal sealed class CommandHandlers(ILogger log, TimeProvider time) : IAsyncDi
     }
 
     /// <summary>Runs a handler until it exits, and logs its failure. Cancelling kills it with all that it has started.</summary>
-    public async Task RunAsync(ConfiguredWatch watch, WatchResult result, CancellationToken cancellation)
+    /// <returns>Null, or why it has failed.</returns>
+    public async Task<string?> RunAsync(ConfiguredWatch watch, WatchResult result, CancellationToken cancellation)
     {
         ChildProcess child;
         try
@@ -41,18 +42,20 @@ internal sealed class CommandHandlers(ILogger log, TimeProvider time) : IAsyncDi
         catch (ChildStartException failure)
         {
             WatchLog.HandlerFailed(log, watch.Handler, failure.Message);
-            return;
+            return failure.Message;
         }
 
         Task<int> exit = child.WaitForExitAsync(CancellationToken.None);
         // On the pool: reads of a command that prints without a pause may never yield.
-        _duties.Track("watch handler", Task.Run(() => ReadAndDisposeAsync(watch, child, exit), CancellationToken.None));
+        _duties.Track("watch output", Task.Run(() => ReadAndDisposeAsync(watch, child, exit), CancellationToken.None));
 
         using (cancellation.Register(child.KillGroup))
             await ReportWhileStuckAsync(watch, child.Id, exit).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
-        if (await exit.ConfigureAwait(false) is not 0 and int code)
-            WatchLog.HandlerFailed(log, watch.Handler, WatchHandlers.Describe(code));
+        string? error = await exit.ConfigureAwait(false) is not 0 and int code ? WatchHandlers.Describe(code) : null;
+        if (error is not null)
+            WatchLog.HandlerFailed(log, watch.Handler, error);
+        return error;
     }
 
     /// <summary>Stops reading. Call it after the last run has ended.</summary>

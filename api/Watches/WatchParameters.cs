@@ -1,5 +1,6 @@
 using Praetor.Api.Client;
 using Praetor.Api.Config.Schema;
+using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.Watches;
@@ -7,6 +8,8 @@ namespace Praetor.Api.Watches;
 /// <summary>What a watch looks at (cli 11): its type and what that needs. Immutable.</summary>
 public sealed class WatchParameters
 {
+    private static readonly string[] s_nameKeys = ["key", "prefix", "service", "name"];
+
     private readonly string _target;
 
     private WatchParameters(string type, ApiQuery query)
@@ -23,6 +26,12 @@ public sealed class WatchParameters
 
     /// <summary>Token; empty for that of whoever asks.</summary>
     public string Token { get; private init; } = "";
+
+    /// <summary>The type and the name of what is watched, for people.</summary>
+    public string Subject { get; private init; } = "";
+
+    /// <summary>Without one of these rights, the result is always empty. None for another datacenter, whose policies may differ.</summary>
+    public IReadOnlyList<AclRight> Needs { get; private init; } = [];
 
     /// <summary>Reads parameters by name; what a caller uses for itself is already taken out of the object.</summary>
     /// <returns>Null with the parameters, or what is wrong with them.</returns>
@@ -44,9 +53,28 @@ public sealed class WatchParameters
             return error;
         if (values.Unused is { Count: > 0 } unused)
             return $"Invalid parameters: [{string.Join(' ', unused)}]";
-        read = new WatchParameters(type, query.WithOptional("dc", datacenter)) { Token = token };
+        string name = s_nameKeys.Select(values.Text).FirstOrDefault(static each => each.Length > 0) ?? "";
+        read = new WatchParameters(type, query.WithOptional("dc", datacenter))
+        {
+            Token = token,
+            Subject = name.Length > 0 ? $"watch of {type} {GoQuote.Quote(name)}" : $"watch of {type}",
+            Needs = datacenter.Length > 0 ? [] : NeedsOf(type, name),
+        };
         return null;
     }
+
+    private static AclRight[] NeedsOf(string type, string name) => type switch
+    {
+        "keyprefix" => [ToRead(AclResource.Key)],
+        "services" => [ToRead(AclResource.Service)],
+        "service" or "checks" when name.Length > 0 => [ToRead(AclResource.Service, name), ToRead(AclResource.Node)],
+        "nodes" or "checks" => [ToRead(AclResource.Node)],
+        "event" => [ToRead(AclResource.Event, name)],
+        _ => [],
+    };
+
+    private static AclRight ToRead(AclResource resource, string name = "") =>
+        new(resource, AclLevel.Read, name, name.Length > 0 ? AclScope.One : AclScope.Any);
 
     private static string? QueryOf(string type, ParameterReader values, out ApiQuery query)
     {

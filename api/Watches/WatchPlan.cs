@@ -23,6 +23,9 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
 
     private static readonly Backoff s_backoff = new(FirstPause, TimeSpan.FromMinutes(3)) { Power = 2 };
 
+    /// <summary>A new right wakes no query, so one that lacks a right waits only this long.</summary>
+    private const string WaitWhileHidden = "10s";
+
     private long _index;
     private string? _told;
 
@@ -34,6 +37,9 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
 
     /// <summary>Returns a task that completes at a new server, leader or token. That ends the pause after a failure. Optional.</summary>
     public Func<Task>? NextAccessChange { get; init; }
+
+    /// <summary>Hears of each answer, and returns true if it is empty for lack of rights. Optional.</summary>
+    public Func<ApiAnswer, CancellationToken, Task<bool>>? IsHidden { get; init; }
 
     /// <summary>
     /// Tells <paramref name="handle"/> of what is there and of every change; the next question is asked when it has ended. Goes on until it
@@ -48,6 +54,7 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
             _index = 0;
         var failures = 0;
         var hasFailed = false;
+        var isHidden = false;
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
@@ -55,6 +62,8 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
             // After a failure, other servers with lower indexes may answer. The index of events is a hash, and can be negative.
             if (_index != 0 && !hasFailed)
                 query.With("index", ((ulong)_index).ToString(System.Globalization.CultureInfo.InvariantCulture));
+            if (isHidden)
+                query.With("wait", WaitWhileHidden);
             Task change = NextAccessChange?.Invoke() ?? new TaskCompletionSource().Task;
             var answer = await ask(query, cancellation).ConfigureAwait(false);
             if (Read(answer, out var json) is { } error)
@@ -72,9 +81,12 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
 
             failures = 0;
             hasFailed = false;
+            // New rights change the result, but not its index. Events that were told must not be told again.
+            var mayDiffer = isHidden && Parameters.Type != "event";
+            isHidden = IsHidden is not null && await IsHidden(answer, cancellation).ConfigureAwait(false);
             var before = _index;
             _index = answer.Index;
-            if (before != 0 && _index == before)
+            if (before != 0 && _index == before && !mayDiffer)
                 continue;
             // What went back was restored: it is looked at anew.
             if (Parameters.Type != "event" && before != 0 && _index < before)

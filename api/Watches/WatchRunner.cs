@@ -10,14 +10,23 @@ using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Watches;
 
-/// <summary>Runs the watches of a configuration against the agent's own HTTP API until it is disposed of (cli 11). A handler that fails is told of in the log; the watch goes on.</summary>
+/// <summary>What the agent gives to its watches.</summary>
+/// <param name="NextAccessChange">See <see cref="WatchPlan.NextAccessChange"/>.</param>
+/// <param name="RightsOf">Resolves their tokens.</param>
+/// <param name="Failures">Takes their failures.</param>
+public sealed record WatchHost(Func<Task>? NextAccessChange = null, WatchRights? RightsOf = null, Action<DutyFailure>? Failures = null);
+
+/// <summary>
+/// Runs the watches of a configuration against the agent's own HTTP API until it is disposed of (cli 11). A watch outlives its failures,
+/// which go to the log and to the doctor.
+/// </summary>
 public sealed class WatchRunner : IAsyncDisposable
 {
     private readonly Func<ClientSettings> _agent;
     private readonly ILogger _log;
     private readonly ILogger _watchLog;
     private readonly TimeProvider _time;
-    private readonly Func<Task>? _nextAccessChange;
+    private readonly WatchHost _host;
     private readonly CommandHandlers _commands;
     private List<Running> _running = [];
 
@@ -26,13 +35,13 @@ public sealed class WatchRunner : IAsyncDisposable
     /// </summary>
     private CancellationTokenSource _reloaded = new();
 
-    private WatchRunner(Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time, Func<Task>? nextAccessChange)
+    private WatchRunner(Func<ClientSettings> agent, ILoggerFactory loggers, TimeProvider time, WatchHost host)
     {
         _agent = agent;
         _log = loggers.CreateLogger("agent");
         _watchLog = loggers.CreateLogger("agent.watch.watch");
         _time = time;
-        _nextAccessChange = nextAccessChange;
+        _host = host;
         _commands = new CommandHandlers(_log, time);
     }
 
@@ -41,11 +50,11 @@ public sealed class WatchRunner : IAsyncDisposable
     /// <param name="agent">Returns how the agent's own HTTP API is reached. A reload may change the certificate for it.</param>
     /// <param name="loggers">Logs.</param>
     /// <param name="time">Clock.</param>
-    /// <param name="nextAccessChange">See <see cref="WatchPlan.NextAccessChange"/>.</param>
+    /// <param name="host">Optional.</param>
     public static WatchRunner Start(IReadOnlyList<ConfiguredWatch> watches, Func<ClientSettings> agent, ILoggerFactory loggers,
-        TimeProvider time, Func<Task>? nextAccessChange = null)
+        TimeProvider time, WatchHost? host = null)
     {
-        var runner = new WatchRunner(agent, loggers, time, nextAccessChange);
+        var runner = new WatchRunner(agent, loggers, time, host ?? new WatchHost());
         runner._running.AddRange(watches.Select(watch => runner.Begin(watch, lastEvent: null)));
         return runner;
     }
@@ -54,14 +63,16 @@ public sealed class WatchRunner : IAsyncDisposable
     /// Applies a reload. A watch that has not changed runs on, with its handler. It only asks again, because the default token may be
     /// another one. One call at a time.
     /// </summary>
-    public async Task ReplaceAsync(IReadOnlyList<ConfiguredWatch> watches)
+    /// <param name="watches">The watches from now on.</param>
+    /// <param name="repeatsFailed">A watch whose handler has failed begins anew, as a changed one does.</param>
+    public async Task ReplaceAsync(IReadOnlyList<ConfiguredWatch> watches, bool repeatsFailed = false)
     {
         List<Running> ended = _running;
         List<ConfiguredWatch> added = [];
         _running = [];
         foreach (var watch in watches)
         {
-            if (ended.Find(each => each.Watch.Definition == watch.Definition) is { } same && ended.Remove(same))
+            if (ended.Find(each => each.Watch.Definition == watch.Definition && MayRunOn(each)) is { } same && ended.Remove(same))
                 _running.Add(same);
             else
                 added.Add(watch);
@@ -73,6 +84,8 @@ public sealed class WatchRunner : IAsyncDisposable
 
         // A watch with a new handler or token goes on behind the last event of its predecessor.
         _running.AddRange(added.Select(watch => Begin(watch, ended.Find(each => each.Watch.EventName == watch.EventName)?.Plan.LastEvent)));
+
+        bool MayRunOn(Running running) => !repeatsFailed || !running.Failures.HasMissedResult;
     }
 
     /// <inheritdoc cref="CommandHandlers.Stuck"/>
@@ -91,18 +104,22 @@ public sealed class WatchRunner : IAsyncDisposable
         if (watch.IsDeprecated)
             WatchLog.OldHandler(_log);
         var client = new StrongBox<ConsulClient>();
+        var duties = new Duties(_time, _host.Failures);
+        var failures = new WatchFailures(watch.Parameters, duties, _host.RightsOf, _watchLog);
         var plan = new WatchPlan(watch.Parameters, (query, round) => client.Value!.GetAsync(query, round), _time)
         {
             LastEvent = lastEvent,
-            NextAccessChange = _nextAccessChange,
+            NextAccessChange = _host.NextAccessChange,
+            IsHidden = failures.OnAnswerAsync,
         };
-        var duties = new Duties(_time);
-        duties.Loop("watch", stopping => RunAsync(watch, plan, client, stopping));
-        return new Running(watch, plan, duties);
+        var running = new Running(watch, plan, failures, duties);
+        duties.Loop("watch", stopping => RunAsync(running, client, stopping));
+        return running;
     }
 
-    private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan, StrongBox<ConsulClient> client, CancellationToken stopping)
+    private async Task RunAsync(Running running, StrongBox<ConsulClient> client, CancellationToken stopping)
     {
+        (ConfiguredWatch watch, WatchPlan plan, WatchFailures failures, _) = running;
         while (true)
         {
             using var round = CancellationTokenSource.CreateLinkedTokenSource(stopping, Volatile.Read(ref _reloaded).Token);
@@ -123,7 +140,8 @@ public sealed class WatchRunner : IAsyncDisposable
 
         async Task<bool> HandleAsync(WatchResult result, CancellationToken round)
         {
-            await (watch.Http is { } http ? PostAsync(http, result, stopping) : _commands.RunAsync(watch, result, stopping))
+            await failures.HandleAsync(
+                () => watch.Http is { } http ? PostAsync(http, result, stopping) : _commands.RunAsync(watch, result, stopping))
                 .ConfigureAwait(false);
             return true;
         }
@@ -133,10 +151,12 @@ public sealed class WatchRunner : IAsyncDisposable
         {
             LogLevel level = pause > WatchPlan.FirstPause ? LogLevel.Error : LogLevel.Warning;
             WatchLog.Errored(_watchLog, level, plan.Parameters.Type, error, GoDuration.Format(GoDuration.FromTimeSpan(pause)));
+            failures.OnFailedQuery(error);
         }
     }
 
-    private async Task PostAsync(HttpHandlerSettings http, WatchResult result, CancellationToken cancellation)
+    /// <summary>Returns null, or why the request has failed.</summary>
+    private async Task<string?> PostAsync(HttpHandlerSettings http, WatchResult result, CancellationToken cancellation)
     {
         using var client = new HttpClientFactory(ProxyUse.Environment)
         {
@@ -157,10 +177,12 @@ public sealed class WatchRunner : IAsyncDisposable
                 WatchLog.HttpOutput(_log, http.Path.OriginalString, body);
             else
                 WatchLog.HttpRefused(_log, http.Path.OriginalString, body);
+            return answer.IsSuccessStatusCode ? null : $"HTTP status {(int)answer.StatusCode}";
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
             WatchLog.HttpFailed(_log, http.Path.OriginalString, WithCause(failure));
+            return WithCause(failure);
         }
     }
 
@@ -172,7 +194,7 @@ public sealed class WatchRunner : IAsyncDisposable
         return isComplete ? failure.Message : $"{failure.Message.TrimEnd('.')}: {cause}";
     }
 
-    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, Duties Duties) : IAsyncDisposable
+    private sealed record Running(ConfiguredWatch Watch, WatchPlan Plan, WatchFailures Failures, Duties Duties) : IAsyncDisposable
     {
         public ValueTask DisposeAsync() => Duties.DisposeAsync();
     }
@@ -204,4 +226,7 @@ internal static partial class WatchLog
 
     [LoggerMessage(147, LogLevel.Warning, "watch handler has run for a minute, and its watch waits: watch_handler={Handler} pid={Pid}")]
     public static partial void HandlerStuck(ILogger logger, string handler, int pid);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "a watch gets an empty result for lack of rights: type={Type} reason={Reason}")]
+    public static partial void Hidden(ILogger logger, string type, string reason);
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 
 namespace Praetor.Transport.Sockets;
 
@@ -15,6 +16,7 @@ public static partial class HandleReserve
 {
     private const int LinuxOpenFiles = 7;
 
+    private static readonly DutyState s_shortage = DutyState.Lapsing("open files");
     private static readonly long s_limit = LimitOfProcess();
     private static readonly long s_bound = BoundOf(s_limit);
 
@@ -52,6 +54,7 @@ public static partial class HandleReserve
         if (release is not null && handle < s_boundDuringRelease)
             return false;
         long count = Interlocked.Increment(ref s_refused);
+        s_shortage.Set("connections are closed at once, because the limit of open files is nearly reached");
         if (BitOperations.IsPow2(count))
             SocketLog.FewHandlesLeft(log, s_bound, count);
         return true;

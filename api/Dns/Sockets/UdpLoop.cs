@@ -18,6 +18,8 @@ internal delegate int AnswerInPlace(ReadOnlySpan<byte> packet, ReadOnlySpan<byte
 /// </summary>
 internal abstract class UdpLoop
 {
+    private static readonly DutyState s_serving = DutyState.Lapsing("DNS listener");
+
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _address;
     private readonly Responder? _responder;
@@ -148,6 +150,7 @@ internal abstract class UdpLoop
                 if (_stopping)
                     break;
                 DnsLog.ListenerFailed(Log.Logger, _address, "udp", cause);
+                s_serving.Set(cause.Message);
                 // This loop has its own thread.
                 Thread.Sleep(SocketPolicy.RetryPause);
             }

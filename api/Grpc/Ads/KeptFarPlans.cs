@@ -219,6 +219,7 @@ internal sealed class KeptFarPlans : IAsyncDisposable
         {
             if (!_hasFailed)
                 FeedLog.NotKept(_log, _file, failure.Message);
+            Duties.OfProcess.Report("proxy files", failure, DutyOutcome.Handled);
             _hasFailed = true;
         }
 

@@ -9,8 +9,8 @@ using Praetor.Core.Gossip;
 namespace Praetor.Api.Hosting.Doctor;
 
 /// <summary>
-/// Brings a silent resolver, dead recursors, blocked destinations of the log and hung Docker checks to the doctor. Client agents take no
-/// calls, so they list the kinds in a gossip tag. Every reader of the node sees that tag, so it has no names or addresses.
+/// Brings a silent resolver, dead recursors, blocked destinations of the log, hung Docker checks and stuck watches to the doctor. Client
+/// agents take no calls, so they list the kinds in a gossip tag. Every reader of the node sees that tag, so it has no names or addresses.
 /// </summary>
 internal static class DeadTargets
 {
@@ -26,7 +26,7 @@ internal static class DeadTargets
     private const string Hidden = "agent:read and service:read on all services show which";
 
     private static readonly SymptomKind[] s_kinds =
-        [SymptomKind.SilentResolver, SymptomKind.DeadRecursor, SymptomKind.BlockedLog, SymptomKind.OverdueCheck];
+        [SymptomKind.SilentResolver, SymptomKind.DeadRecursor, SymptomKind.BlockedLog, SymptomKind.OverdueCheck, SymptomKind.StuckWatch];
 
     /// <summary>A blocked writer cannot say that it is, so the agent looks.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
@@ -42,7 +42,7 @@ internal static class DeadTargets
         return Found(context).Select(each => each with
         {
             Node = node,
-            Detail = mayRead || each.Kind == SymptomKind.BlockedLog ? each.Detail : Hidden,
+            Detail = mayRead || each.Kind is SymptomKind.BlockedLog or SymptomKind.StuckWatch ? each.Detail : Hidden,
         });
     }
 
@@ -71,6 +71,7 @@ internal static class DeadTargets
             found.Add(new(SymptomKind.BlockedLog, "", sink));
         foreach (string check in context.OverdueChecks().Take(MaxChecks))
             found.Add(new(SymptomKind.OverdueCheck, "", Quoted(check)));
+        found.AddRange(context.Watches?.Symptoms() ?? []);
         return found;
     }
 

@@ -39,7 +39,7 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
     public async Task<List<Symptom>> OfClientAsync(Authorizer rights)
     {
         string name = rights.NodeRead(context.Config.NodeName) ? context.Config.NodeName : "";
-        return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false), .. context.Watches?.Symptoms(name) ?? [],
+        return [.. OfGossip(name, rights), .. await OfTokensAsync(name).ConfigureAwait(false),
             .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights),
             .. DeadTargets.Own(context, name, rights)];
     }
@@ -49,7 +49,6 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
         string name = context.Config.NodeName;
         List<Symptom> found =
             [.. OfGossip(name, rights), .. RegistrationTroubles.Own(context, name, rights), .. context.Kubernetes.Symptoms(name, rights)];
-        found.AddRange(context.Watches?.Symptoms(name) ?? []);
         found.AddRange(DeadTargets.Own(context, name, rights));
         if (calls != CallFault.None && _pools.Lan.Loop.Servers.FirstOrDefault(member => member.Id == server.LeaderId) is { } leader)
             found.Add(new(SymptomKind.CannotCallLeader, name, leader.Name));

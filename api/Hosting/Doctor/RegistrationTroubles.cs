@@ -25,7 +25,7 @@ internal static class RegistrationTroubles
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Keeps the tag of a client agent up to date. It sleeps while there is no trouble.</summary>
+    /// <summary>Keeps the tag of a client agent up to date, and that of its duties. It sleeps while there is no trouble.</summary>
     public static void Publish(AgentContext context, LocalAgent agent, GossipPools pools) =>
         context.Duties.Loop("registration troubles", async cancellation =>
         {
@@ -33,11 +33,17 @@ internal static class RegistrationTroubles
             {
                 Task[] news = [agent.NextTrouble, context.Failures.Next];
                 List<string> entries = [.. agent.Troubles().Select(EntryOf).Distinct().Take(MaxInTag)];
+                List<string> duties = context.Failures.Lasting();
                 // A tag that does not fit is left out whole, so a name must not lengthen one with troubles.
-                if (entries.Count == 0 && context.Failures.Lasting() is [var duty, ..])
+                if (entries.Count == 0 && duties is [var duty, .. var others])
+                {
                     entries.Add($"{CodeOf(SymptomKind.FailingDuty)}:{duty}");
+                    duties = others;
+                }
+
+                pools.PublishFinding(FailingDuties.Tag, FailingDuties.TagOf(duties));
                 pools.PublishFinding(Tag, string.Join(',', entries));
-                if (entries.Count == 0)
+                if (entries.Count == 0 && !context.Failures.IsUndecided)
                     await Task.WhenAny(news).WaitAsync(cancellation).ConfigureAwait(false);
                 await context.Time.Delay(s_pause, cancellation).ConfigureAwait(false);
             }
@@ -49,13 +55,13 @@ internal static class RegistrationTroubles
             rights.ServiceReadAll || (trouble.ServiceName.Length > 0 && rights.ServiceRead(trouble.ServiceName))
                 ? trouble.Text
                 : "service:read on all services shows the details"))
-            .Concat(context.Failures.Lasting().Select(duty => new Symptom(SymptomKind.FailingDuty, node, duty)));
+            .Concat(FailingDuties.Own(context, node, rights));
 
     /// <summary>The troubles that client agents have published.</summary>
     public static IEnumerable<Symptom> OfClients(IReadOnlyList<Member> members, CatalogTables catalog, Authorizer rights) =>
         members.Where(static member => member.Status == MemberStatus.Alive).SelectMany(member =>
             (member.Tags.GetValueOrDefault(Tag)?.Split(',') ?? []).Take(MaxInTag)
-                .Select(entry => Read(entry, member.Name, catalog, rights)))
+                .Select(entry => Read(entry, member.Name, catalog, rights)).Concat(FailingDuties.OfClient(member)))
             .OfType<Symptom>();
 
     private static string EntryOf(LocalTrouble trouble) => $"{CodeOf(trouble.Kind)}:{UsedSecrets.MarkOf(trouble.Id)}";

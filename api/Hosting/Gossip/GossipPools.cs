@@ -153,6 +153,7 @@ internal sealed class GossipPools
             if (_secrets is { Held: [_, ..] held })
                 AddHoldings(tags, held);
             AddFinding(tags, DeadTargets.Tag);
+            AddFinding(tags, FailingDuties.Tag);
             Lan.Loop.SetTags(tags);
         }
     }

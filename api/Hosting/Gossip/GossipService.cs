@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Doctor;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
@@ -13,6 +14,7 @@ namespace Praetor.Api.Hosting.Gossip;
 /// <summary>One gossip pool of this agent with its port, its key ring and the file of known members.</summary>
 internal sealed class GossipService : IAsyncDisposable
 {
+    private readonly DutyState _storing = new("keyring file");
     private readonly AgentContext _context;
     private readonly ILogger _log;
     private readonly KeyRing _ring = new();
@@ -197,7 +199,9 @@ internal sealed class GossipService : IAsyncDisposable
         _known?.OnChange();
         if (!_isUntried || changed.Name == Loop.Name)
             return;
-        if (_saved?.Store() is { } failure)
+        string? failure = _saved?.Store();
+        _storing.Set(failure);
+        if (failure is not null)
             HostLog.ConfigWarning(_log, failure);
         else
             _isUntried = false;

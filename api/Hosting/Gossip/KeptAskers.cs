@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Storage;
 
 namespace Praetor.Api.Hosting.Gossip;
@@ -21,9 +22,9 @@ internal sealed class KeptAskers(string dataDirectory, ILogger log)
 
     private const string OfAgents = "agents", Own = "own";
 
+    private readonly DutyState _keeping = new("proxy files");
     private readonly string _file = Path.Join(dataDirectory, FileName);
     private string _written = "";
-    private bool _hasFailed;
 
     /// <summary>Returns those of the last process. Damaged lines are left out.</summary>
     public List<KeptAsker> Read()
@@ -65,13 +66,13 @@ internal sealed class KeptAskers(string dataDirectory, ILogger log)
         try
         {
             action();
-            _hasFailed = false;
+            _keeping.Set(null);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            if (!_hasFailed)
+            if (!_keeping.IsFailing)
                 ProxyFeed.FeedLog.HoldersNotKept(log, _file, failure.Message);
-            _hasFailed = true;
+            _keeping.Set(failure.Message);
         }
     }
 }

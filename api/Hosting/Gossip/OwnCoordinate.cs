@@ -1,5 +1,7 @@
 using Praetor.Api.Shapes;
+using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Doctor;
 using Praetor.Core.Json;
 using Praetor.Core.State.Coordinates;
 using Praetor.Runtime;
@@ -20,6 +22,8 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
     private const double ReportsPerSecond = 64;
 
     private static readonly TimeSpan s_leastPeriod = TimeSpan.FromSeconds(15);
+
+    private readonly DutyState _rights = context.Duties.State(DutyChecks.NodeRights);
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -49,6 +53,8 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
             answer = DatacenterAnswer.Failed(failed.Message);
         }
 
+        // An unknown token and an outage have findings of their own.
+        _rights.Set(answer.Failure is { Kind: FailureKind.Denied } ? answer.Text : null);
         if (answer.Failure is { IsOfToken: true })
             HostLog.CoordinateBlocked(context.Log, answer.Text);
         else if (answer.Failure is not null)

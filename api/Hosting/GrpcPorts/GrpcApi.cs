@@ -17,12 +17,15 @@ namespace Praetor.Api.Hosting.GrpcPorts;
 /// </summary>
 internal sealed class GrpcApi
 {
+    private const string Duty = "gRPC port";
+
     private readonly AgentContext _context;
     private readonly GrpcCertificate _certificate;
     private readonly GrpcTls _tls = new();
     private readonly ILogger _log;
     private Func<Task<SslStreamCertificateContext>>? _meshCertificate;
     private GrpcServer? _server;
+    private DutyState? _certified;
     private bool _hasPlainListener;
     private bool _hasTlsListener;
 
@@ -91,6 +94,8 @@ internal sealed class GrpcApi
             return;
         ChooseCertificate();
         agent.GrpcTlsPort = _tls.Listener is null ? -1 : Config.Ports.GrpcTls;
+        _certified ??= _context.Duties.State(Duty);
+        _certified.Set(_tls.Listener is null && Config.Keys.IsSet("ports.grpc_tls") ? $"ports.grpc_tls: {_tls.Refusal}" : null);
         if (_tls.Listener is null)
             HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.grpc_tls: {_tls.Refusal}");
         else if (config is { Server: true, Mesh.ConnectEnabled: true, Acl.Enabled: false, Tls.Grpc.VerifyIncoming: false }
@@ -124,8 +129,12 @@ internal sealed class GrpcApi
 
     private void ListenOrWarn(ListenAddress address, GrpcTls? tls)
     {
-        if (TryListen(address, tls) is { } error)
-            HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.{NameOf(tls)}: {error}");
+        if (TryListen(address, tls) is not { } error)
+            return;
+        HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.{NameOf(tls)}: {error}");
+        // Only the next start tries again. Several agents on one host may well share a default port.
+        if (Config.Keys.IsSet($"ports.{NameOf(tls)}"))
+            _context.Duties.State(Duty).Set($"ports.{NameOf(tls)}: {error}");
     }
 
     /// <summary>Returns why an address cannot be bound, or null.</summary>

@@ -87,7 +87,8 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         if (_plan.LeavesHttps)
             MoveLog.HttpsStays(_context.Log);
         _context.Duties.Loop("health of Consul", WatchChildAsync);
-        new AutoReload(_context).Start((restrict, _) => Task.FromResult(Reload(restrict, ReloadCause.Automatic)));
+        new AutoReload(_context).Start(
+            _ => Task.FromResult(Reload(config => AutoReload.WithoutSecurityChanges(_context, config), ReloadCause.Automatic)));
     }
 
     /// <inheritdoc cref="HostCheck.RunAsync"/>

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Background;
 using Praetor.Storage;
 
 namespace Praetor.Api.Hosting.Proxies;
@@ -46,6 +47,7 @@ internal sealed class KeptSetups(string dataDirectory, ILogger log)
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             FeedLog.NotKept(log, file, failure.Message);
+            Duties.OfProcess.Report("proxy files", failure, DutyOutcome.Handled);
         }
     }
 }

@@ -24,6 +24,8 @@ internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILo
     private DateTimeOffset _written;
     private ITimer? _timer;
 
+    private DutyState Writing => field ??= _duties.State("server metadata");
+
     /// <summary>Returns the reason why the server must not join other voters again, or null.</summary>
     public string? Refusal(TimeSpan maxAge)
     {
@@ -69,7 +71,7 @@ internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILo
 
     private void WriteIfOutdated()
     {
-        if ((time.GetUtcNow() - _written).Duration() >= s_precision)
+        if (Writing.IsFailing || (time.GetUtcNow() - _written).Duration() >= s_precision)
             Write();
     }
 
@@ -80,10 +82,13 @@ internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILo
         {
             string json = string.Create(CultureInfo.InvariantCulture, $"{{\"last_seen_unix\":{_written.ToUnixTimeSeconds()}}}");
             DurableFile.Replace(_path, Encoding.ASCII.GetBytes(json));
+            Writing.Set(null);
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            HostLog.ServerAgeNotKept(log, _path, unwritable.Message);
+            if (!Writing.IsFailing)
+                HostLog.ServerAgeNotKept(log, _path, unwritable.Message);
+            Writing.Set(unwritable.Message);
         }
     }
 }

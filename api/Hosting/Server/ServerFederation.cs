@@ -18,6 +18,7 @@ namespace Praetor.Api.Hosting.Server;
 /// <summary>What connects a server with other datacenters: requests and questions to them, prepared queries, and copies of what the primary owns.</summary>
 internal sealed class ServerFederation
 {
+    private readonly ForeignPrimary _primaries = new();
     private readonly AgentContext _context;
     private readonly ServerTokens _tokens;
     private readonly WanFlooding? _flooding;
@@ -126,7 +127,7 @@ internal sealed class ServerFederation
     public void OnWanMember(MemberChange change)
     {
         Datacenters.OnMember(change);
-        ForeignPrimary.Check(change, _context.Config.PrimaryDatacenter, _context.Log);
+        _primaries.Check(change, _context.Config.PrimaryDatacenter, _context.Log);
     }
 
     /// <summary>Passes HTTP requests on.</summary>

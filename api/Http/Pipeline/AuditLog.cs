@@ -4,6 +4,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Logging;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 
@@ -15,6 +16,7 @@ namespace Praetor.Api.Http.Pipeline;
 /// </summary>
 internal sealed class AuditLog : IDisposable
 {
+    private readonly DutyState _writing = new("audit log") { Patience = TimeSpan.Zero, Lapse = TimeSpan.FromMinutes(1) };
     private readonly LogQueues _queues;
     private readonly RotatingFile[] _files;
     private readonly TimeProvider _time;
@@ -31,6 +33,7 @@ internal sealed class AuditLog : IDisposable
         var failures = new LogPace(1);
         _queues = new LogQueues(_files, lost => Line("lost", json => json.Member("count"u8, lost)), time, failure =>
         {
+            _writing.Set(failure.Message);
             if (failures.MayWrite(0, Environment.TickCount64, out long leftOut))
                 HttpLog.AuditFailed(log, failure.Message + LogPace.More(leftOut));
         });

@@ -36,6 +36,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     /// <summary>A dead collector delays the end of the agent by this time at most.</summary>
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
 
+    private readonly DutyState _posting;
     private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(MaxQueued);
     private readonly Duties _duties;
     private readonly LogPace _failures = new(1, pauseMs: 60_000);
@@ -52,6 +53,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     public OtlpExporter(OtlpOptions options, TimeProvider time, ILogger log, Meter? meter)
     {
         _duties = new Duties(time);
+        _posting = _duties.State("traces");
         (_options, _time, _log) = (options, time, log);
         meter?.CreateObservableGauge("traces.dropped", () => Dropped); // Gauge: Spans lost since the start.
         _sending = _duties.Loop("traces", _ => SendAllAsync());
@@ -96,6 +98,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
         for (int attempt = 1; ; attempt++)
         {
             OtlpAnswer answer = await PostAsync(body).ConfigureAwait(false);
+            _posting.Set(answer.Error);
             bool repeats = answer.RetryAfter is not null && attempt < MaxAttempts;
             long dropped = Interlocked.Add(ref _dropped, repeats ? 0 : Math.Min(answer.Rejected, batch.Count));
             if (answer.Error is { } error && _failures.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out _))

@@ -27,6 +27,9 @@ public sealed class StatsdSink : IAsyncDisposable
     /// <summary>A dead daemon delays the end of the agent by this time at most.</summary>
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
 
+    /// <summary>The first datagram of a new socket seems to arrive, so a success proves nothing.</summary>
+    private readonly DutyState _delivery = DutyState.Lapsing("statsd");
+
     private readonly Duties _duties;
     private readonly StatsdOptions _sink;
     private readonly MetricStore _store;
@@ -185,6 +188,7 @@ public sealed class StatsdSink : IAsyncDisposable
         catch (Exception lost) when (IsFailure(lost))
         {
             StatsdLog.Lost(_log, _sink.Address, Interlocked.Add(ref _dropped, unsent), lost.Message);
+            _delivery.Set($"{_sink.Address}: {lost.Message}");
             _socket?.Dispose();
             _socket = null;
             return false;

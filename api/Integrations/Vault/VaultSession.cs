@@ -21,6 +21,7 @@ internal sealed class VaultSession : IDisposable
     /// <summary>Pause after a login that did not cure a 403. Without it, a missing right would cost a login for each request.</summary>
     private static readonly TimeSpan s_loginPause = TimeSpan.FromSeconds(30);
 
+    private readonly DutyState _keeping;
     private readonly Duties _duties;
     private readonly VaultConnection _connection;
     private readonly Func<CancellationToken, Task<VaultLoginRequest>>? _login;
@@ -49,6 +50,7 @@ internal sealed class VaultSession : IDisposable
         TimeProvider time, ILogger log)
     {
         _duties = new Duties(time);
+        _keeping = _duties.State("Vault token");
         (_connection, _login, _isInForce, _time, _log) = (connection, token.Length > 0 ? null : login, isInForce, time, log);
         _start = time.GetTimestamp();
         _lease = new Lease(token, IsRenewable: token.Length > 0, Length: TimeSpan.Zero, End: TimeSpan.MaxValue, Due: TimeSpan.Zero);
@@ -110,9 +112,13 @@ internal sealed class VaultSession : IDisposable
         {
             // Settings that are being put into force may be stored later than the first renewal is due.
             if (!_isInForce())
+            {
+                _keeping.Set(null);
                 _timer.Change(s_retryPause, Timeout.InfiniteTimeSpan);
-            else
-                await ExclusiveAsync(() => RefreshAsync(CancellationToken.None), CancellationToken.None).ConfigureAwait(false);
+                return;
+            }
+
+            await ExclusiveAsync(() => RefreshAsync(CancellationToken.None), CancellationToken.None).ConfigureAwait(false);
         }
         catch (AuthorityRefusedException)
         {
@@ -246,6 +252,7 @@ internal sealed class VaultSession : IDisposable
         if (problem.Length > 0 && problem != _lastWarning)
             VaultLog.TokenNotKept(_log, problem);
         _lastWarning = problem;
+        _keeping.Set(problem.Length > 0 ? problem : null);
     }
 
     /// <summary>A token and its times, counted from the start of the session. Its text contains no secret.</summary>

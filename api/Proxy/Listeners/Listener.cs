@@ -18,6 +18,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _releasing = new();
     private readonly LogPace _mismatchPace = new(services.Time);
+    private readonly DutyState _opening = services.Duties.State("proxy listener");
     private volatile ListenerRules _rules = first;
     private volatile bool _isClosed;
     private volatile bool _isAborted;
@@ -63,10 +64,12 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
         {
             if (_error != error.Message)
                 ProxyLog.CannotListen(services.Log, Name, _error = error.Message);
+            _opening.Set($"{Name}: {error.Message}");
             return;
         }
 
         (_address, _error, _accepting) = ($"{_socket.LocalEndPoint}", "", new(TaskCreationOptions.RunContinuationsAsynchronously));
+        _opening.Set(null);
         ProxyLog.Listening(services.Log, Name, _address);
         ThreadPool.UnsafeQueueUserWorkItem(
             socket => services.Duties.Track("proxy listener", AcceptAsync(socket)), _socket, preferLocal: false);
@@ -105,6 +108,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     public void Close()
     {
         (_isClosed, ClosedAt) = (true, services.Time.GetTimestamp());
+        _opening.Set(null);
         if (_socket is not null)
         {
             _socket.Dispose();

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Storage;
 
@@ -47,6 +48,8 @@ internal sealed class AccessKeys(string dataDirectory, Func<ReadOnlyMemory<byte>
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             FeedLog.KeyNotKept(log, file, failure.Message);
+            // Only the next start tries again.
+            new DutyState("proxy files").Set(failure.Message);
         }
 
         return made;

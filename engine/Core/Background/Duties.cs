@@ -79,6 +79,12 @@ public sealed class Duties(TimeProvider time, Action<DutyFailure>? receiver = nu
     /// <summary>Reports a failure that a duty has caught itself.</summary>
     public void Report(string name, Exception cause, DutyOutcome outcome) => Receiver?.Invoke(new DutyFailure(name, cause, outcome));
 
+    /// <summary>Returns the state of work that knows its failures and its successes. A failure ends with the stop.</summary>
+    /// <param name="name">See <see cref="DutyFailure.Name"/>.</param>
+    /// <param name="patience">See <see cref="DutyState.Patience"/>.</param>
+    public DutyState State(string name, TimeSpan? patience = null) =>
+        new(name, Stopping) { Receiver = receiver, Patience = patience ?? DutyState.UsualPatience };
+
     /// <summary>Ends the timers and cancels <see cref="Stopping"/>, without waiting. A duty may call it.</summary>
     public void Dispose()
     {

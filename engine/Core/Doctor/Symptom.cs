@@ -69,7 +69,7 @@ public enum SymptomKind : byte
     /// <summary>The handler of a configured watch does not end. The detail names its process.</summary>
     StuckWatch = 21,
 
-    /// <summary>Background work of the node keeps failing. The detail is the name of the duty.</summary>
+    /// <summary>Background work of the node keeps failing. See <see cref="DutyChecks.SymptomOf"/> for the detail.</summary>
     FailingDuty = 22,
 
     /// <summary>A proxy of the node passes calls without its external authorizer. The detail names it.</summary>

@@ -125,8 +125,7 @@ internal static class SymptomChecks
                     + "so begin args with `timeout`. If the command needs this long, raise the timeout of the check.");
                 break;
             case SymptomKind.FailingDuty:
-                found.Warn(Topics.Duties, node, $"The background task {GoQuote.Quote(symptom.Detail)} keeps failing.",
-                    "The agent tries it again, and its log has the cause. Unless that is the host's disk or memory, report it as a bug.");
+                DutyChecks.Check(symptom, node, found);
                 break;
             case SymptomKind.SilentResolver:
                 found.Warn(Topics.Settings, node, $"The host's resolver does not answer lookups of names: {symptom.Detail}.",
@@ -197,5 +196,6 @@ internal static class SymptomChecks
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>
         symptom.Kind is SymptomKind.RefusedRegistration or SymptomKind.LeftHealthy or SymptomKind.RepeatedId
             or SymptomKind.SilentResolver or SymptomKind.DeadRecursor or SymptomKind.BlockedLog or SymptomKind.OverdueCheck
+            or SymptomKind.FailingDuty or SymptomKind.StuckWatch
         && symptom.Node != teller.Name && agents.Any(agent => agent.Name == symptom.Node && agent.Facts is not null);
 }

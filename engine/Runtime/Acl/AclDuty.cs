@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
+using Praetor.Core.Background;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Server;
@@ -17,6 +18,8 @@ public sealed class AclDuty(ServerRuntime server, Func<string> initialManagement
 {
     /// <summary>Tokens that one command deletes.</summary>
     private const int MaxTogether = 1000;
+
+    private readonly DutyState _writing = DutyState.Lapsing("built-in tokens");
 
     /// <summary>When the configured management token was last looked for. Once deleted, it stays away until either changes.</summary>
     private (long? Term, string Restore) _managedAt = (null, "");
@@ -54,7 +57,11 @@ public sealed class AclDuty(ServerRuntime server, Func<string> initialManagement
             {
                 CommandResult result = await server.ProposeAsLeaderAsync(command).ConfigureAwait(false);
                 if (result.Refusal is { } refusal)
+                {
                     AclLog.NotWritten(log, refusal);
+                    _writing.Set(refusal);
+                }
+
                 isWritten &= result.Refusal is null;
             }
 

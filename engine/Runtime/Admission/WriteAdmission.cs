@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Memory;
 using Praetor.Core.State;
 using Praetor.Core.State.Limits;
@@ -38,6 +39,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
 
     private static readonly string[] s_names = ["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)];
 
+    private readonly DutyState _admitting = DutyState.Lapsing("state limit");
     private readonly Lock _gate = new();
     private readonly PendingDeletes _deletes = new();
     private readonly StateShrinking _shrinking = new();
@@ -269,6 +271,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
         _refused?.Add(1, KeyValuePair.Create<string, object?>("limit", name));
         if (_pace.MayWrite(Array.IndexOf(s_names, name), NowMs, out long leftOut))
             LogRefusal(log, reason, LogPace.More(leftOut));
+        _admitting.Set($"writes are refused: {reason}");
         return RequestFailure.LimitPrefix + reason;
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Runtime.Archives;
 
 namespace Praetor.Runtime.Backups;
@@ -13,6 +14,9 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
 
     /// <summary>How far the clock of another machine may be ahead.</summary>
     private static readonly TimeSpan s_skew = TimeSpan.FromMinutes(1);
+
+    /// <summary>Counts from the second failure in a row, and lapses on a server that no longer makes the backups.</summary>
+    private readonly DutyState _pruning = new("old backups") { Patience = plan.Interval / 2, Lapse = 2 * plan.Interval };
 
     private readonly BackupStore _store = plan.Bucket is null ? new BackupFolder(plan) : new BackupBucket(plan, plan.Bucket, time);
     private volatile BackupFile[] _files = [];
@@ -138,10 +142,12 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
         try
         {
             _store.Prune(saved, cancellation);
+            _pruning.Set(null);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             BackupLog.NotPruned(log, _store.Explain(failure));
+            _pruning.Set(_store.Explain(failure));
         }
 
         Look(cancellation);

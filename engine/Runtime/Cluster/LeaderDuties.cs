@@ -84,6 +84,9 @@ public sealed class LeaderDuties : IAsyncDisposable
     /// <summary>Pause between two checks while a node has no member.</summary>
     private static readonly TimeSpan s_missingPause = TimeSpan.FromSeconds(5);
 
+    /// <summary>A refusal recurs with each pass. One that follows a rename ends within the first two.</summary>
+    private readonly DutyState _registering = new("member registration") { Patience = 2 * s_period, Lapse = 1.25 * s_period };
+
     private readonly LeaderDutyDependencies _parts;
     private readonly Histogram<double>? _passes;
     private readonly Histogram<double>? _memberPasses;
@@ -315,6 +318,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     {
         _handled.Remove(member.Name);
         AgentLog.ReconcileFailed(_logger, LogLevel.Error, member.Name, refusal);
+        _registering.Set("the catalog refuses the node of a member; the log names it");
     }
 
     /// <summary>Deregisters nodes that gossip once monitored and that are no longer in the member list.</summary>

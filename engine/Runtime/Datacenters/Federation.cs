@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Routing;
@@ -29,6 +30,7 @@ public sealed record WanView(Func<IReadOnlyList<Member>> Members, Func<IReadOnly
 public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSpan holdTime, int seed, TimeProvider time, ILogger log, Meter? meter = null)
 {
     // Counter [datacenter]: Requests sent to another datacenter.
+    private readonly DutyState _forwarding = DutyState.Lapsing("other datacenter");
     private readonly Counter<long>? _crossed = meter?.CreateCounter<long>("rpc.cross-dc");
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SilenceProbes> _probes = new(StringComparer.Ordinal);
@@ -172,7 +174,11 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
         if (remote.IsAlive)
             return remote;
         if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+        {
             DatacenterLog.Unreachable(log, datacenter, LogPace.More(leftOut));
+            _forwarding.Set($"requests for {datacenter} fail, because none of its servers is alive");
+        }
+
         throw new IOException(RequestFailure.NoLivingServer);
     }
 

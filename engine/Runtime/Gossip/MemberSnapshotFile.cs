@@ -35,6 +35,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     /// <summary>The tags by which a member and its cluster are recognized.</summary>
     private static readonly string[] s_keptTags = ["id", "role", PoolClusters.Tag];
 
+    private readonly DutyState _saving;
     private readonly Duties _duties;
     private readonly string _path;
     private readonly Func<IReadOnlyList<Member>> _members;
@@ -54,6 +55,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     public MemberSnapshotFile(string path, string self, Func<IReadOnlyList<Member>> members, TimeProvider time, ILogger log)
     {
         _duties = new Duties(time);
+        _saving = _duties.State("member list");
         _path = path;
         _self = self;
         _members = members;
@@ -162,10 +164,12 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
             if (_hasLeft)
                 text.Append("leave\n");
             DurableFile.Replace(_path, Encoding.UTF8.GetBytes(text.ToString()));
+            _saving.Set(null);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
             GossipLog.NotSaved(_log, failed.Message);
+            _saving.Set(failed.Message);
             Volatile.Write(ref _isDirty, 1);
             _timer.Change(s_retryDelay, Timeout.InfiniteTimeSpan);
         }

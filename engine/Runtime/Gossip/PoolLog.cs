@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 
@@ -12,6 +13,10 @@ namespace Praetor.Runtime.Gossip;
 internal sealed class PoolLog(ILogger log)
 {
     private static readonly int s_kinds = Enum.GetValues<GossipNoteKind>().Length;
+
+    // A busy host misses some datagrams, and a host that has moved conflicts with its old address for a while. Both are more patient.
+    private readonly DutyState _datagrams = new("gossip over UDP") { Patience = TimeSpan.FromMinutes(2), Lapse = TimeSpan.FromSeconds(20) };
+    private readonly DutyState _names = new("unique names") { Patience = TimeSpan.FromMinutes(3), Lapse = TimeSpan.FromMinutes(1) };
 
     private readonly LogPace _pace = new(s_kinds);
     private readonly GossipNote[] _last = new GossipNote[s_kinds];
@@ -49,12 +54,14 @@ internal sealed class PoolLog(ILogger log)
                 break;
             case GossipNoteKind.Conflict:
                 GossipLog.Conflict(log, name, note.Detail, more);
+                _names.Set("two hosts use the name of one member; the log has their addresses");
                 break;
             case GossipNoteKind.TooManyMembers:
                 GossipLog.TooManyMembers(log, name, more);
                 break;
             case GossipNoteKind.StreamOnly:
                 GossipLog.StreamOnly(log, name, more);
+                _datagrams.Set("members answer probes only over TCP; the log names them");
                 break;
             case GossipNoteKind.WrongTarget:
                 GossipLog.WrongTarget(log, name, note.Detail, more);

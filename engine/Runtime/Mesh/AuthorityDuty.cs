@@ -68,6 +68,7 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     {
         var backoff = new Backoff(TimeSpan.FromSeconds(2), LongestPause);
         int failures = 0;
+        var state = new DutyState("mesh authority", cancellation);
         var rounds = new DutyRounds(server, time);
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
@@ -84,13 +85,18 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
             if (server.IsReadyLeader && await WorkAsync(cancellation).ConfigureAwait(false) is { } error)
             {
                 wait = backoff.After(++failures);
+                state.Set(error);
                 if (NextRoot is not null && failures <= ExpectedFailures)
                     AuthorityLog.WaitsForPrimary(log, wait.TotalSeconds, error);
                 else
                     AuthorityLog.Failed(log, wait.TotalSeconds, error);
             }
             else
+            {
                 failures = 0;
+                state.Set(null);
+            }
+
             if (failures == 0 && NextRoot is not null && server.IsReadyLeader && HasEarlySigner())
                 wait = RenewalTimes.LongestWait;
             await WaitAsync(leadershipChange, restore, wait, cancellation).ConfigureAwait(false);

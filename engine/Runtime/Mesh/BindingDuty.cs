@@ -21,6 +21,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_longestWait = TimeSpan.FromHours(1);
 
+    private readonly DutyState _writing = new("gateway statuses");
     private readonly EntryWrites _writes = new(server);
     private readonly EntryFollower _followed = new();
 
@@ -40,6 +41,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
                 // A follower keeps no old entries alive.
                 _inputs = null;
                 _followed.MoveTo(EntryTable.Empty);
+                _writing.Set(null);
                 await leadershipChange.WaitAsync(cancellation).ConfigureAwait(false);
                 continue;
             }
@@ -48,7 +50,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             if (!isDone)
                 _inputs = null;
             // An earlier leader that leads again has been woken by the changes of others.
-            await entries.WaitAsync(isDone ? s_longestWait : s_retryPause, cancellation).ConfigureAwait(false);
+            await entries.WaitAsync(isDone && !_writing.IsFailing ? s_longestWait : s_retryPause, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -95,6 +97,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
     private async Task<bool> WriteAsync(EntryTable judged, WantedEntry[] changes, CancellationToken cancellation)
     {
         bool hasChanged = false;
+        string? lastRefusal = null;
         long burstStart = time.GetTimestamp();
         for (int i = 0; i < changes.Length && server.IsReadyLeader; i++)
         {
@@ -104,7 +107,11 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             CommandResult result = await _writes.ApplyAsync(_ => change, caller: null, cancellation).ConfigureAwait(false);
             // A refused entry stays as it is until an entry changes.
             if (result.Refusal is { } refusal)
+            {
                 MeshLog.EntryNotUpdated(log, kind.Name, name, refusal);
+                lastRefusal = $"{kind.Name}/{name}: {refusal}";
+            }
+
             hasChanged |= result.Refusal is null;
             if (i % BurstWrites < BurstWrites - 1)
                 continue;
@@ -113,6 +120,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             burstStart = time.GetTimestamp();
         }
 
+        _writing.Set(lastRefusal);
         return hasChanged;
     }
 }

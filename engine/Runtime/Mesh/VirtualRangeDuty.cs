@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -15,6 +16,7 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
     /// <summary>A new cluster agrees on the feature level just after its first election.</summary>
     private const int QuietRounds = 10;
 
+    private readonly DutyState _room = DutyState.Lapsing("virtual addresses");
     private int _roundsWithoutLevel;
     private bool _wasFull;
 
@@ -25,18 +27,21 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
     public Task RunAsync(CancellationToken cancellation) =>
         new DutyRounds(server, time, WatchTable.VirtualIps).RunAsync(() => WorkAsync(server.Root), cancellation);
 
-    /// <summary>False if the write has failed or does not fit, or the warning of a missing level is still to come.</summary>
+    /// <summary>False if the write has failed or does not fit, the range is full, or the warning of a missing level is to come.</summary>
     private async Task<bool> WorkAsync(StateRoot root)
     {
         VirtualIps given = root.Catalog.VirtualIps;
         var wanted = new VirtualRanges(ipv4 ?? given.Ranges.IPv4, ipv6 ?? given.Ranges.IPv6);
         VirtualRange smaller = wanted.IPv4.Capacity < wanted.IPv6.Capacity ? wanted.IPv4 : wanted.IPv6;
-        if (!_wasFull && (_wasFull = given.Last > smaller.Capacity))
+        bool isFull = given.Last > smaller.Capacity;
+        if (isFull && !_wasFull)
             VirtualRangeLog.Full(log, smaller.Text);
+        _wasFull |= isFull;
+        _room.Set(isFull ? $"the range {smaller.Text} is used up" : null);
         if (wanted == given.Ranges || root.FeatureLevel is > 0 and < FeatureLevel.Consul2)
             Finished?.Invoke();
         if (wanted == given.Ranges)
-            return true;
+            return !isFull;
         if (root.FeatureLevel < FeatureLevel.Consul2)
         {
             if (++_roundsWithoutLevel == QuietRounds)

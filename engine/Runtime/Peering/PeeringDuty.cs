@@ -44,6 +44,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
         streams.Forget(static _ => true);
         var term = new Term(Moment.Of(time));
         Dictionary<string, Task> dialing = [];
+        var state = new DutyState("peering", cancellation);
         using WatchTicket changes = server.Watches.Register(WatchTopic.Table(WatchTable.Peerings));
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
@@ -51,6 +52,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
             PeeringTable peerings = server.Root.Peerings;
             streams.Forget(id => peerings.FindById(id) is null);
             term.Forget(peerings);
+            state.Set(peerings.All().Select(ErrorOf).FirstOrDefault(static error => error is not null));
             foreach (string ended in dialing.Keys.Where(id => dialing[id].IsCompleted).ToArray())
                 dialing.Remove(ended);
             foreach (PeeringRecord peering in peerings.All())
@@ -71,6 +73,9 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
             await changes.WaitAsync(peerings.Count > 0 ? s_tick : TimeSpan.FromHours(1), cancellation).ConfigureAwait(false);
         }
     }
+
+    private string? ErrorOf(PeeringRecord peering) =>
+        !peering.HasEnded && streams.Of(peering) is { Error: [_, ..] error } ? $"{peering.Name}: {error}" : null;
 
     private async Task DialAsync(string id, CancellationToken cancellation)
     {

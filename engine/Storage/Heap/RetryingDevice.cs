@@ -22,6 +22,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
     /// <summary>Maximum number of such pauses for a read. The apply loop may be waiting for it.</summary>
     public const int MaxReadPauses = 3;
 
+    private readonly DutyState _writing = new("heap file");
     private readonly Duties _duties = new(time);
     private long _writerSteps;
     private int _isFailing;
@@ -128,6 +129,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         {
             if (Interlocked.Exchange(ref _isFailing, 1) == 0)
                 StorageLog.HeapNotWritten(logger, PathOf(segment));
+            _writing.Set($"{FileName} cannot be written");
             long before = step;
             step = Volatile.Read(ref _writerSteps);
             if (step != before || step % 2 == 0)
@@ -136,11 +138,15 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
                 onStuck(new IOException($"the heap's scratch file {FileName} cannot be written and memory for values is used up: free space on its disk"));
             await time.Delay(RetryPause, CancellationToken.None).ConfigureAwait(false);
             if (_duties.Stopping.IsCancellationRequested)
+            {
+                _writing.Set(null);
                 return;
+            }
         }
 
         if (Interlocked.Exchange(ref _isFailing, 0) == 1)
             StorageLog.HeapWrittenAgain(logger, FileName);
+        _writing.Set(null);
         callback(0, length, context);
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Ports;
 
 namespace Praetor.Storage.Snapshots;
@@ -15,6 +16,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
 
     private const string Extension = ".snapshot";
 
+    private readonly DutyState _removing = new("old snapshots");
     private readonly string _directory;
     private readonly IStreamCompression _compression;
     private readonly ILogger _logger;
@@ -84,10 +86,12 @@ public sealed class FileSnapshotStore : ISnapshotStore
         {
             File.Delete(old);
             StorageLog.SnapshotRemoved(_logger, old);
+            _removing.Set(null);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             StorageLog.SnapshotNotRemoved(_logger, old, failure.Message);
+            _removing.Set(failure.Message);
         }
     }
 

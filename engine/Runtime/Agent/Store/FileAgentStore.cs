@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Storage;
 
@@ -173,6 +174,7 @@ public sealed class FileAgentStore : IAgentStore
         catch (Exception failure)
         {
             AgentLog.WriteFailed(_logger, path, GoQuote.Quote(failure.Message));
+            Duties.OfProcess.Report("registration files", failure, DutyOutcome.Handled);
             return !change.Durable ? null : failure as IOException ?? new IOException(failure.Message, failure);
         }
     }

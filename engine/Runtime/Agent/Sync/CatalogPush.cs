@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Background;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Store;
 using static Praetor.Runtime.Agent.Sync.ParallelRequests;
@@ -12,6 +13,7 @@ namespace Praetor.Runtime.Agent.Sync;
 /// </summary>
 internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusals refusals, StatusCeilings ceilings)
 {
+    private readonly DutyState _node = new("node registration");
     private readonly ILogger _logger = parts.Logger;
     private readonly Demotion _demotion = new(parts, refusals, ceilings);
 
@@ -21,6 +23,8 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         PendingSync pending = state.TakePending();
         (NodeRecord node, LocalSnapshot local) = (pending.Node, pending.Local);
         bool nodeInSync = pending.NodeInSync || await PushNodeAsync(node, cancellation).ConfigureAwait(false);
+        if (nodeInSync)
+            _node.Set(null);
         if (!nodeInSync && await IsOfAnotherAgentAsync(node, cancellation).ConfigureAwait(false))
             return false;
 
@@ -60,7 +64,10 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
         if (IsAccepted(new(SyncSubject.Node, node.Name), "registration", refusal))
             AgentLog.NodeSynced(_logger);
         else if (!refusal!.IsOfToken)
+        {
+            _node.Set(refusal.Text);
             return false;
+        }
 
         state.NodePushed(node);
         return true;

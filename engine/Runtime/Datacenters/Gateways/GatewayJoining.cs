@@ -17,6 +17,7 @@ public sealed class GatewayJoining(GatewayLocator locator, Func<string, Task<str
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
 
+    private readonly DutyState _joining = DutyState.Lapsing("WAN join");
     private readonly LogPace _pace = new(kinds: 1, pauseMs: 30_000);
 
     /// <summary>Joins missing datacenters until cancelled.</summary>
@@ -76,8 +77,13 @@ public sealed class GatewayJoining(GatewayLocator locator, Func<string, Task<str
     private async Task JoinAsync(string datacenter)
     {
         if (await join(datacenter).ConfigureAwait(false) is not { } error)
+        {
             GatewayLog.Joined(log, datacenter);
-        else if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+            return;
+        }
+
+        _joining.Set($"{datacenter}, through mesh gateways: {error}");
+        if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
             GatewayLog.NotJoined(log, datacenter, error + LogPace.More(leftOut));
     }
 }

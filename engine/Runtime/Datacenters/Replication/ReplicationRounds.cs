@@ -40,6 +40,7 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
     {
         var pace = new TokenBucket(1, 5, time);
         (int attempt, bool isDone) = (1, false);
+        var state = new DutyState("replication", cancellation);
         while (!cancellation.IsCancellationRequested)
         {
             Task returned = federation.NextJoin;
@@ -49,6 +50,7 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
             isDone = isAllowed
                 && await TryAsync(status, round(isDone && requested is null, cancellation), cancellation).ConfigureAwait(false);
             requested?.SetResult();
+            state.Set(isAllowed && !isDone ? $"{status.Table} of {status.Datacenter}: {status.LastErrorMessage}" : null);
             if (isDone && wasFailing)
                 ReplicationLog.Recovered(log, status.Table, status.Datacenter);
             if (isDone || !isAllowed)

@@ -16,6 +16,9 @@ public sealed class CertificateRenewal<T>(RenewalTimes times, TimeProvider time,
 {
     private const string Duty = "certificate renewal";
 
+    /// <summary>The first pauses are random, and up to a minute long.</summary>
+    private readonly DutyState _state = new(Duty, stopping) { Patience = TimeSpan.FromMinutes(2) };
+
     private readonly Lock _gate = new();
     private readonly RenewalPlan<T> _plan = new(times);
     private TaskCompletionSource<DatacenterFailure?>? _attempt;
@@ -57,6 +60,7 @@ public sealed class CertificateRenewal<T>(RenewalTimes times, TimeProvider time,
         lock (_gate)
         {
             _plan.Use(held, now);
+            _state.Set(null);
             // The pause that follows an attempt must not delay this renewal.
             if (dueIn is not null)
                 _plan.EndPause();
@@ -116,6 +120,7 @@ public sealed class CertificateRenewal<T>(RenewalTimes times, TimeProvider time,
         lock (_gate)
         {
             _isDisposed = true;
+            _state.Set(null);
             _timer?.Dispose();
         }
     }
@@ -184,6 +189,8 @@ public sealed class CertificateRenewal<T>(RenewalTimes times, TimeProvider time,
         {
             lock (_gate)
             {
+                // A limit passes. A refused token has a finding of its own, or belongs to a reader that has gone.
+                _state.Set(!_isDisposed && failure is { IsOfToken: false, Rejection: not Rejection.Busy } ? failure.Text : null);
                 _attempt = null;
                 Arm(Moment.Of(time));
             }
