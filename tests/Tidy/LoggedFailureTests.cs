@@ -19,7 +19,7 @@ public partial class LoggedFailureTests
     private static readonly string[] s_assemblies = ["Praetor.Core", "Praetor.Storage", "Praetor.Runtime", "Praetor.Transport"];
 
     private static readonly Lazy<Dictionary<string, string>> s_sources =
-        new(static () => Repository.Files("*.cs", "api", "engine", "transport").ToDictionary(static path => path, File.ReadAllText));
+        new(static () => Repository.Files("*.cs", ["api", "engine", "transport"]).ToDictionary(static path => path, File.ReadAllText));
 
     private static string[] Lines => File.ReadAllLines(Repository.PathOf(List));
 

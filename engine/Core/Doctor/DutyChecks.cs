@@ -39,7 +39,7 @@ public static class DutyChecks
         if (parts is [_, string cause])
             text += $" Cause: {cause.TrimEnd('.')}.";
         else
-            remedy += " The agent's log has the cause, and so may `praetor doctor` at that agent, with agent:read.";
+            remedy += " The agent's log has the cause. With agent:read, `praetor doctor` at that agent shows most causes.";
         found.Add(isCritical: parts[0] == Reload, Topics.Duties, node, text, remedy);
     }
 

@@ -50,6 +50,9 @@ internal sealed class ExaminedCluster : IAsyncDisposable
         string files = PathOf(isServer ? $"cluster/servers/{address}" : "cluster/clients");
         string written = (await File.ReadAllTextAsync(Path.Join(files, "consul.hcl")))
             .Replace("/etc/consul.d", files, StringComparison.Ordinal).Replace("/opt/consul", PathOf(name), StringComparison.Ordinal);
+        // The token of a server may write only the node that has its name.
+        foreach (string server in s_names[..3])
+            written = written.Replace($"\"server-{AddressOf(server).Replace('.', '-')}\"", $"\"{server}\"", StringComparison.Ordinal);
         string own = $$"""
             node_name = "{{name}}" bind_addr = "{{address}}" client_addr = "{{address}}" retry_interval = "200ms"
             encrypt_verify_changes = true

@@ -23,8 +23,8 @@ public sealed class LastingFailureTests : IAsyncLifetime
     {
         await File.WriteAllTextAsync(_cluster.PathOf("c2.hcl"), Broken);
 
-        await _cluster.UntilAsync(2, @"1 critical, 0 warnings\.\s+CRITICAL duties: c2\s+The last reload has failed: the agent ignores");
-        await _cluster.UntilAsync(2, @"(?s)1 critical, 0 warnings.*would\s+not\s+start\s+again.*intervall", asked: "c2");
+        await _cluster.UntilAsync(2, @"1 critical, 0 warning\.\s+CRITICAL duties: c2\s+The last reload has failed: the agent ignores");
+        await _cluster.UntilAsync(2, @"(?s)1 critical, 0 warning.*would\s+not\s+start\s+again.*intervall", asked: "c2");
         await _cluster["c2"].UntilBodyAsync($"/v1/agent/metrics?format=prometheus&token={_cluster.Root}", "background_failing 1");
 
         await File.WriteAllTextAsync(_cluster.PathOf("c2.hcl"), "");
