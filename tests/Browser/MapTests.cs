@@ -53,6 +53,55 @@ public sealed class MapTests(Chromium chromium)
     }
 
     [Fact]
+    public async Task A_service_that_misses_some_instances_is_not_as_red_as_a_lost_one()
+    {
+        await using DevAgent agent = await DevAgent.StartAsync("");
+        var estate = new Estate(agent);
+        for (int node = 0; node < 3; node++)
+        {
+            estate.AddNode(node);
+            estate.AddToMesh(node, "web", "db");
+        }
+
+        estate.Add(0, "web", "slow");
+        estate.Add(0, "db", "disk full");
+        await estate.WriteAsync();
+        await chromium.WalkAsync(agent.Ui, static async person =>
+        {
+            await person.OpenAsync("dc1/map");
+            Assert.Matches(@"web\s+2 of 3 ok", await person.ReadAsync(".map li.partly:has([aria-label='partly down'])"));
+            Assert.Matches(@"db\s+0 of 1 ok", await person.ReadAsync(".map li.critical"));
+            Assert.Equal(2, await person.Page.EvaluateExpressionAsync<int>(
+                $"new Set({Boxes}.map(box => getComputedStyle(box).backgroundColor)).size"));
+            await person.AssertAccessibleAsync();
+        });
+    }
+
+    [Fact]
+    public async Task A_deregistered_service_that_is_still_called_is_red_and_leads_those_that_are_down()
+    {
+        await using DevAgent agent = await DevAgent.StartAsync("");
+        var estate = new Estate(agent);
+        estate.AddNode(0);
+        estate.AddNode(1);
+        estate.AddToMesh(0, "web", "db");
+        estate.AddToMesh(1, "db");
+        estate.Add(0, "web", "no database");
+        await estate.WriteAsync();
+        await chromium.WalkAsync(agent.Ui, async person =>
+        {
+            await person.OpenAsync("dc1/map");
+            await person.ReadAsync(".map li.passing");
+            await agent.PutAsync("catalog/deregister", """{"Node": "m1"}""");
+            await person.SeeRowAsync("web -> db failing db is not registered");
+            Assert.Contains("no instance", await person.ReadAsync(".map li.critical:has([title=db])"), StringComparison.Ordinal);
+            await person.OpenAsync("dc1");
+            await person.SeeRowAsync("2 services need attention Down db no instance Nothing is registered Called by web");
+            await person.AssertAccessibleAsync();
+        });
+    }
+
+    [Fact]
     public async Task Names_stay_text_and_a_circle_is_drawn()
     {
         await using DevAgent agent = await DevAgent.StartAsync("");

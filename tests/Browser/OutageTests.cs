@@ -102,6 +102,23 @@ public sealed class OutageTests(Chromium chromium)
     }
 
     [Fact]
+    public async Task The_end_of_a_chain_of_calls_leads_although_its_caller_has_more_callers()
+    {
+        await using DevAgent agent = await DevAgent.StartAsync("");
+        var estate = new Estate(agent);
+        estate.AddNode(0);
+        foreach (string line in new[] { "web api", "shop api", "mobile api", "api store", "store" })
+        {
+            estate.AddToMesh(0, line.Split(' ')[0], line.Split(' ')[1..]);
+            estate.Add(0, line.Split(' ')[0], "broken");
+        }
+
+        await estate.WriteAsync();
+        await chromium.WalkAsync(agent.Ui, static async person =>
+            Assert.Matches("Down ?store.*Called by api ?api", await FirstScreenAsync(person, "5 services need attention")));
+    }
+
+    [Fact]
     public async Task Two_hundred_unrelated_failures_get_no_cause()
     {
         await using DevAgent agent = await DevAgent.StartAsync("");

@@ -63,6 +63,42 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     });
 
     [Fact]
+    public async Task A_service_whose_calls_to_another_team_fail_is_red_and_the_other_is_not_named()
+    {
+        string secret = Guid.NewGuid().ToString();
+        string rules = DevAgent.TextOf("""service_prefix "ours" { policy = "read" } node_prefix "" { policy = "read" }""");
+        await agent.PutAsync("acl/policy", $$"""{"Name": "ours", "Rules": {{rules}} }""");
+        await agent.PutAsync("acl/token", $$"""{"SecretID": "{{secret}}", "Description": "our team", "Policies": [{"Name": "ours"}]}""");
+        var estate = new Estate(agent);
+        estate.AddNode(0);
+        estate.AddToMesh(0, "ours-web", "ours-cache", "theirs");
+        estate.AddToMesh(0, "ours-cache");
+        await estate.WriteAsync();
+        try
+        {
+            await chromium.WalkAsync(agent.Ui, async person =>
+            {
+                await person.OpenAsync("dc1/map");
+                await person.SignInAsync(secret);
+                await person.SeeAsync("our team");
+                await agent.PutAsync("internal/mesh/report/ours-web-proxy?node=m0", """
+                    {"Upstreams": [{"Name": "theirs.default.dc1", "Service": "theirs", "CallsPerSecond": 2, "FailuresPerSecond": 2,
+                      "Failing": "all", "Cause": "errors", "LastError": "theirs says no"}]}
+                    """);
+                await person.ReadAsync(".map li.critical:has([title=ours-web])");
+                Assert.DoesNotContain("theirs", await person.Page.GetContentAsync(), StringComparison.Ordinal);
+                await person.ShowAsync("dc1");
+                await person.SeeAsync("all calls fail to a service that your token may not read");
+                Assert.DoesNotContain("theirs", await person.Page.GetContentAsync(), StringComparison.Ordinal);
+            });
+        }
+        finally
+        {
+            await agent.PutAsync("catalog/deregister", """{"Node": "m0"}""");
+        }
+    }
+
+    [Fact]
     public async Task Local_checks_tell_no_hidden_name_and_no_credentials()
     {
         string secret = Guid.NewGuid().ToString();

@@ -26,14 +26,13 @@ internal static class HealthCauses
             text.Line("  The server has too little memory to group the failing instances.");
     }
 
-    /// <summary>Returns for each service that is down how many others depend on it, and the words about its callers.</summary>
-    public static Dictionary<string, (long Count, string Callers)> DependentsOf(JsonElement overview) =>
-        overview.Field("services").Elements().Where(static service => service.Number("dependents") > 0).ToDictionary(
-            static service => service.Text("name"),
-            static service => (service.Number("dependents"), CallersOf(service)),
-            StringComparer.OrdinalIgnoreCase);
+    /// <summary>Returns by name the local services that have a rank among those that are down, or on which others depend.</summary>
+    public static Dictionary<string, JsonElement> ServicesOf(JsonElement overview) => overview.Field("services").Elements()
+        .Where(static service => service.Number("dependents") > 0 || service.Number("rank") > 0)
+        .Concat(overview.Field("gone").Elements()).ToDictionary(static service => service.Text("name"), StringComparer.OrdinalIgnoreCase);
 
-    private static string CallersOf(JsonElement service) =>
+    /// <summary>Returns the words about the callers of a service; empty without any.</summary>
+    public static string CallersOf(JsonElement service) =>
         service.Number("callerCount") is > 0 and long count ? $"called by {SomeOf(service.Strings("callers"), count)}" : "";
 
     private static string DetailsOf(JsonElement cause)

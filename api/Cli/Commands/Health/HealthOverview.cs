@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli.Commands.Health;
 
@@ -18,13 +19,20 @@ internal static class HealthOverview
     public static async Task<Severity> PrintAsync(HealthText text, List<TopicRow> services, List<TopicRow> failing,
         List<ProxyTrouble> troubles, JsonElement overview, Func<Task<string>> allWell)
     {
-        Dictionary<string, (long Count, string Callers)> dependents = HealthCauses.DependentsOf(overview);
-        Entry WithDependents(Entry each) => dependents.TryGetValue(each.Name, out (long Count, string Callers) found)
-            ? each with { Why = HealthText.Join(" | ", each.Why, found.Callers), Dependents = found.Count }
-            : each;
-        List<Entry> all = [.. OfServices(services, troubles).Select(WithDependents), .. OfNodes(failing)];
+        Dictionary<string, JsonElement> known = HealthCauses.ServicesOf(overview);
+        Entry WithCallers(Entry each) => !known.TryGetValue(each.Name, out JsonElement found) ? each : each with
+        {
+            Why = HealthText.Join(" | ", each.Why, HealthCauses.CallersOf(found)),
+            Rank = found.Number("rank") is > 0 and long rank ? rank : each.Rank,
+            Dependents = found.Number("dependents"),
+        };
+        IEnumerable<Entry> gone = overview.Field("gone").Elements()
+            .Select(static each => new Entry(Down, Severity.Critical, each.Text("name"), "no instance", "Nothing is registered", 0, 1));
+        List<Entry> all = [.. OfServices(services, troubles).Concat(gone).Select(WithCallers), .. OfNodes(failing)];
         all.Sort(static (a, b) =>
         {
+            if (a.Rank != b.Rank)
+                return a.Rank.CompareTo(b.Rank);
             if (b.Dependents != a.Dependents)
                 return b.Dependents.CompareTo(a.Dependents);
             if (b.Share != a.Share)
@@ -124,6 +132,9 @@ internal static class HealthOverview
 
     private sealed record Entry(string Harm, Severity Severity, string Name, string Places, string Why, long Since, double Share)
     {
+        /// <summary>Its place among the services that are down. Servers of older releases give none.</summary>
+        public long Rank { get; init; } = long.MaxValue;
+
         public long Dependents { get; init; }
     }
 }

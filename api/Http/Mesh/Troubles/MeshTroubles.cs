@@ -26,7 +26,8 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     /// <summary>Writes the troubles, the worst first.</summary>
     public void Write(GoJsonWriter json)
     {
-        List<Trouble> all = Find();
+        List<Trouble> all = [.. Find(), .. new HiddenCalls(reports, otherwise).Find()];
+        all.Sort(Trouble.Compare);
         json.BeginObject();
         json.Name("Troubles"u8);
         json.ObjectList(all.GetRange(0, Math.Min(all.Count, MaxTroubles)), trouble => trouble.WriteMembers(json));

@@ -100,6 +100,8 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
         {
             TroubleCause.LocalService => (cause, $"cannot connect to its service {report.Service}, which seems to be down: {error}"),
             TroubleCause.Protocol => (cause, $"{text}the protocol is set to {upstream.Protocol}, but another one is spoken: {error}"),
+            TroubleCause.Instances when SubsetOf(upstream) is { } subset =>
+                (cause, $"sees {calls} to the subset {subset} of {upstream.Service} fail: nothing healthy matches the subset's filter"),
             TroubleCause.Instances => (cause, $"{text}there is no healthy instance"),
             TroubleCause.Connection => (isLocal ? TroubleCause.LocalService : cause, $"{text}cannot connect to {error}"),
             TroubleCause.Tls => (cause, $"{text}the TLS handshake fails with {error}"),
@@ -136,4 +138,10 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
             : id == "public_listener" ? fault with { IsInbound = true }
             : fault with { Listener = id, Called = id == "outbound_listener" ? "" : id.Split('?')[0] };
     }
+
+    /// <summary>Returns the subset that a cluster of a datacenter is for; null if it is for the whole service.</summary>
+    private static string? SubsetOf(ReportedUpstream upstream) =>
+        MeshPorts.Split(upstream.Name).Target.Split('.') is [string subset, string service, "default", _] && service == upstream.Service
+            ? subset
+            : null;
 }

@@ -32,8 +32,13 @@ internal sealed record Trouble(ProxyReport Proxy, ProxyFault Fault, Harm Harm, i
     /// <param name="concerns">Selects faults.</param>
     public static List<Trouble> Of(
         VisibleReports reports, List<ProxyReport> proxies, int total, string cluster, Func<ProxyFault, bool> concerns) =>
+        Of(proxies, total, cluster, proxy => reports.FaultsOf(proxy).Where(concerns));
+
+    /// <summary>The same with any faults, which may name what the caller must not see.</summary>
+    public static List<Trouble> Of(
+        List<ProxyReport> proxies, int total, string cluster, Func<ProxyReport, IEnumerable<ProxyFault>> faultsOf) =>
         [.. from proxy in proxies
-            from fault in reports.FaultsOf(proxy).Where(concerns)
+            from fault in faultsOf(proxy)
             group new Trouble(proxy, fault, proxy.Facts.HarmOf(fault, cluster), 1, 1)
                 by $"{fault.Cause}\0{fault.Called}\0{fault.Cluster}\0{fault.IsInbound}" into same
             select Sum(same, proxies, total)];

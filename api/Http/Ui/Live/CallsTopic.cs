@@ -13,7 +13,7 @@ internal sealed class CallsTopic(MeshCalls mesh) : LiveTopic
     public override IReadOnlyList<WatchTopic> Watches { get; } =
         [WatchTopic.Table(WatchTable.Services), WatchTopic.Table(WatchTable.ConfigEntries)];
 
-    public override string[] Columns { get; } = ["name", "kind", "instances", "calls", "denied"];
+    public override string[] Columns { get; } = ["name", "kind", "instances", "calls", "denied", "gone"];
 
     public override bool IsRenderedWhole => true;
 
@@ -27,15 +27,17 @@ internal sealed class CallsTopic(MeshCalls mesh) : LiveTopic
         IEnumerable<string> names = calls.SelectMany(static all => all.Select(static call => call.Destination).Prepend(all.Key))
             .Concat(EndpointSummary.All(root.Catalog).Select(static endpoints => endpoints.Service))
             .Distinct(StringComparer.OrdinalIgnoreCase);
-        return ReplaceAll(before, names.Select(name => (KeyOf(name), RowOf(root, name, calls[name]))));
+        HashSet<string> gone = mesh.Gone(root);
+        return ReplaceAll(before, names.Select(name => (KeyOf(name), RowOf(root, name, calls[name], gone.Contains(name)))));
     }
 
-    private LiveRow RowOf(StateRoot root, string name, IEnumerable<MeshCall> calls) => LiveRow.Of(name, json =>
+    private LiveRow RowOf(StateRoot root, string name, IEnumerable<MeshCall> calls, bool isGone) => LiveRow.Of(name, json =>
     {
         List<ServiceVariant> variants = [.. root.Catalog.Variants(name)];
         json.String(variants.FirstOrDefault()?.Kind ?? ServiceKinds.Typical);
         json.Number(variants.Sum(static variant => variant.Count));
         json.StringListOrEmpty([.. calls.Select(static call => call.Destination)]);
         json.StringListOrEmpty([.. calls.Where(call => mesh.IsDenied(root, call)).Select(static call => call.Destination)]);
+        json.Bool(isGone);
     });
 }

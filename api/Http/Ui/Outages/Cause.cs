@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Praetor.Api.Http.Ui.Outages;
 
 /// <summary>Failures that have something in common.</summary>
@@ -11,18 +13,18 @@ internal sealed record Cause(string Text, IReadOnlyList<Failure> Members)
     /// <summary>The time of a large cause is that of so many members.</summary>
     private const int SampledMembers = 101;
 
-    /// <summary>The share of its rack, zone or tag that fails.</summary>
-    public double Share { get; init; } = 1;
-
     /// <summary>The pair of node meta that its nodes have. Optional.</summary>
     public (string Key, string Value)? Meta { get; init; }
 
     /// <summary>The services that it hurts.</summary>
-    public HashSet<HurtService> Services => field ??= [.. Members.SelectMany(static member => member.Hurt)];
+    public HashSet<HurtService> Services { get => field ??= [.. Members.SelectMany(static member => member.Hurt)]; init; }
 
     public int DownServices => Services.Count(static service => service.Harm == Harm.Down);
 
     public int Instances => Members.Sum(static member => member.Hurt.Count);
+
+    /// <summary>Writes a count as the texts of causes have it.</summary>
+    public static string Number(int value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
     /// <summary>Returns what most members say; null if they differ.</summary>
     public (string Text, string? OtherAddress)? SharedOutput()

@@ -37,6 +37,8 @@ internal sealed class InstanceFailure(
 {
     public HurtService Service => service;
 
+    public string Id { get; } = instance.Id;
+
     public string[] Tags { get; } = instance.Tags ?? [];
 
     public int Port { get; } = instance.Port;

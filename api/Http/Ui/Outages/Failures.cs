@@ -17,6 +17,7 @@ internal sealed class Failures
     private readonly CatalogTables _catalog;
     private readonly OutputPatterns _patterns = new();
     private long _instancesLeft;
+    private Sample? _everyday;
 
     /// <param name="catalog">The catalog, as the reader may see it.</param>
     /// <param name="roomBytes">Memory for <see cref="Instances"/>.</param>
@@ -48,6 +49,23 @@ internal sealed class Failures
 
     /// <summary>Empty with <see cref="LacksInstances"/>: a part of them would give wrong counts.</summary>
     public List<InstanceFailure> Instances { get; } = [];
+
+    /// <summary>The running instances of all services that are not down.</summary>
+    private Sample Everyday => _everyday ??= Services.Aggregate(
+        new Sample(0, _catalog.CountInstances(static each => each.Kind != ServiceKinds.ConnectProxy)),
+        static (sum, each) => sum - new Sample(0, each.Instances) + (each.Running.Well > 0 ? each.Running : default));
+
+    /// <summary>Returns null if all instances of the service pass.</summary>
+    public HurtService? ServiceOf(string name) => _services.GetValueOrDefault(name);
+
+    /// <summary>True if everyday failures would hardly give such a group of instances anywhere in the catalog.</summary>
+    public bool StandsOut(Sample group)
+    {
+        // The group may be among the everyday failures, or of a service that is down.
+        int failing = Math.Max(Everyday.Failing, group.Failing);
+        var all = new Sample(failing, failing + Everyday.Well);
+        return Coincidence.OfInstances.StandsOut(group, all, tried: (double)all.Size / group.Size);
+    }
 
     private static bool IsCritical(CheckRecord check) => InstanceStatus.SeverityOf(check) == InstanceStatus.Critical;
 
@@ -109,8 +127,13 @@ internal sealed class Failures
         if (!IsCritical(check))
             return;
         if (ofDownNode is not null)
+        {
             ofDownNode.Add(service);
-        else if (_instancesLeft-- > 0)
+            service.AddLost(node);
+            return;
+        }
+
+        if (_instancesLeft-- > 0)
             Instances.Add(new InstanceFailure(node, check, _patterns.Of(check.Output, node, instance.Address), instance, service));
         else
             Instances.Clear();

@@ -18,6 +18,9 @@ internal enum Harm
 /// <param name="worst">The check of the first instance that does not pass.</param>
 internal sealed class HurtService(List<ServiceVariant> variants, CheckRecord worst)
 {
+    private int _onLostNodes;
+    private NodeRecord? _lastLostNode;
+
     public List<ServiceVariant> Variants => variants;
 
     /// <summary>A list of only this service, which all of its failures share.</summary>
@@ -32,6 +35,12 @@ internal sealed class HurtService(List<ServiceVariant> variants, CheckRecord wor
     public int Critical { get; private set; }
 
     public int Maintenance { get; private set; }
+
+    /// <summary>The number of its nodes that are down.</summary>
+    public int LostNodes { get; private set; }
+
+    /// <summary>Its instances that are neither in maintenance nor on a node that is down.</summary>
+    public Sample Running => new(Critical - _onLostNodes, Instances - Maintenance - _onLostNodes);
 
     /// <summary>The check that says why.</summary>
     public CheckRecord Worst { get; private set; } = worst;
@@ -55,5 +64,13 @@ internal sealed class HurtService(List<ServiceVariant> variants, CheckRecord wor
         Critical += severity == InstanceStatus.Critical ? 1 : 0;
         if (severity > InstanceStatus.SeverityOf(Worst))
             Worst = deciding;
+    }
+
+    /// <summary>Notes that a critical instance is on a node that is down. Those of one node come together.</summary>
+    public void AddLost(NodeRecord node)
+    {
+        _onLostNodes++;
+        LostNodes += ReferenceEquals(node, _lastLostNode) ? 0 : 1;
+        _lastLostNode = node;
     }
 }

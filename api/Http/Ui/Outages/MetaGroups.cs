@@ -4,13 +4,17 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Http.Ui.Outages;
 
 /// <summary>The nodes with one pair of meta, such as a rack.</summary>
-/// <param name="Number">Counts the groups from 0.</param>
-/// <param name="Key">The key of the pair.</param>
-/// <param name="Value">Its value.</param>
-internal sealed record MetaGroup(int Number, string Key, string Value)
+internal sealed class MetaGroup(string key, string value)
 {
-    /// <summary>The number of its nodes.</summary>
-    public int Size { get; set; }
+    public string Key => key;
+
+    public string Value => value;
+
+    /// <summary>Their names.</summary>
+    public List<string> Nodes { get; } = [];
+
+    /// <summary>Returns words such as <c>8 of 10 nodes with rack=r7</c>.</summary>
+    public string Some(int count) => $"{Cause.Number(count)} of {Cause.Number(Nodes.Count)} nodes with {key}={value}";
 }
 
 /// <summary>The groups of each node that the reader may see. Immutable once it is made.</summary>
@@ -19,7 +23,7 @@ internal sealed class MetaGroups
     private const string CacheKey = "groups by meta";
 
     /// <summary>Estimates of the memory of a node and of a group, without their texts.</summary>
-    private const int NodeBytes = 100, GroupBytes = 120;
+    private const int NodeBytes = 100, GroupBytes = 200;
 
     private readonly Dictionary<string, MetaGroup[]> _ofNodes = new(StringComparer.Ordinal);
     private readonly long _bytes;
@@ -30,22 +34,23 @@ internal sealed class MetaGroups
         foreach (NodeRecord node in catalog.Nodes())
         {
             MetaGroup[] own = _ofNodes[node.Name] = new MetaGroup[node.Meta?.Count ?? 0];
-            _bytes += NodeBytes + (sizeof(char) * node.Name.Length) + (sizeof(long) * own.Length);
+            _bytes += NodeBytes + (sizeof(char) * node.Name.Length) + (3 * sizeof(long) * own.Length);
             int at = 0;
             foreach ((string key, string value) in node.Meta?.AsEnumerable() ?? [])
             {
                 if (!groups.TryGetValue((key, value), out MetaGroup? group))
-                    groups[(key, value)] = group = new MetaGroup(groups.Count, key, value);
-                (own[at++] = group).Size++;
+                    groups[(key, value)] = group = new MetaGroup(key, value);
+                own[at++] = group;
+                group.Nodes.Add(node.Name);
             }
         }
 
-        All = [.. groups.Values];
-        _bytes += All.Sum(static group => GroupBytes + (sizeof(char) * (long)(group.Key.Length + group.Value.Length)));
+        Tried = groups.Values.Count(static group => group.Nodes.Count >= Coincidence.LeastFailing);
+        _bytes += groups.Values.Sum(static group => GroupBytes + (sizeof(char) * (long)(group.Key.Length + group.Value.Length)));
     }
 
-    /// <summary>By their numbers.</summary>
-    public MetaGroup[] All { get; }
+    /// <summary>The number of groups that are large enough to stand out.</summary>
+    public int Tried { get; }
 
     public int NodeCount => _ofNodes.Count;
 

@@ -30,17 +30,17 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
     public void Write(GoJsonWriter json)
     {
         List<Cause> causes = new CauseFinder(root, _local).Find(), listed = [.. causes.Take(MaxListed)];
-        var addressed = new Dictionary<HurtService, int>();
+        var naming = new List<MeshCall>();
         json.BeginObject();
         json.Name("causes"u8);
         json.ObjectList(listed, cause =>
         {
             if (WriteCause(json, cause) is { } owner)
-                addressed[owner] = addressed.GetValueOrDefault(owner) + cause.Services.Count;
+                naming.AddRange(cause.Services.Where(each => each != owner).Select(each => new MeshCall(each.Name, owner.Name)));
         });
         json.Member("moreCauses"u8, causes.Count - listed.Count);
         json.MemberIfTrue("lacksMemory"u8, _local.LacksInstances);
-        WriteServices(json, addressed);
+        WriteServices(json, naming.ToLookup(static each => each.Destination, static each => each.Source));
         WriteNodes(json, [.. listed.SelectMany(static cause => cause.Members).OfType<NodeFailure>()]);
         json.EndObject();
     }
@@ -49,6 +49,13 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
     {
         json.Name(name);
         json.StringListOrEmpty([.. names.Take(MaxNames)]);
+    }
+
+    private static void WriteRank(GoJsonWriter json, int rank, IEnumerable<string> callers)
+    {
+        json.Member("rank"u8, rank);
+        json.Member("callerCount"u8, callers.Count());
+        WriteNames(json, "callers", callers);
     }
 
     /// <summary>Writes how many of each harm are not listed.</summary>
@@ -94,42 +101,51 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
         string host = address[..colon].Trim('[', ']');
         return host.Split(".service.") is [var labels, _]
             ? _local.Services.FirstOrDefault(each => each.Name.Equals(labels.Split('.')[^1], StringComparison.OrdinalIgnoreCase))
-            : _local.Instances.Find(each => each.Port == port && each.Address == host)?.Service;
+            : _local.Instances.Find(each => each.Port == port && each.Address == host)?.Service ?? OnLostNode(host, port);
     }
 
+    private HurtService? OnLostNode(string host, int port) => root.Catalog.NodesByAddress(host)
+        .SelectMany(node => root.Catalog.ServicesOfNode(node.Name)).Where(static each => each.Address.Length == 0)
+        .Concat(root.Catalog.ServicesByAddress(host))
+        .Where(each => each.Port == port && _local.Nodes.Exists(node => node.Harm == Harm.Down && node.Node.Name == each.Node))
+        .Select(each => _local.ServiceOf(each.Name)).FirstOrDefault();
+
     /// <param name="json">Where to.</param>
-    /// <param name="addressed">How many failing services name the address of a service in their outputs.</param>
-    private void WriteServices(GoJsonWriter json, Dictionary<HurtService, int> addressed)
+    /// <param name="naming">By service, the failing ones whose outputs name its address.</param>
+    private void WriteServices(GoJsonWriter json, ILookup<string, string> naming)
     {
         IEnumerable<(HurtService Service, string Peer)> imported = AllCatalogs.Names(root).Skip(1)
             .SelectMany(peer => new Failures(root.OfPeer(peer).Catalog, roomBytes: 0).Services.Select(service => (service, peer)));
         ILookup<Harm, (HurtService Service, string Peer)> byHarm = _local.Services.Select(static service => (Service: service, Peer: ""))
             .Concat(imported).ToLookup(static each => each.Service.Harm);
-        ILookup<string, string> callers = CallersOf(byHarm[Harm.Down].Where(static each => each.Peer.Length == 0));
-        IEnumerable<string> CallersOfOne((HurtService Service, string Peer) each) => each.Peer.Length > 0 ? [] : callers[each.Service.Name];
-        int DependentsOf((HurtService Service, string Peer) each) => CallersOfOne(each).Count() + addressed.GetValueOrDefault(each.Service);
+        var down = new DownServices(root, mesh, changes, [.. _local.Services.Where(static each => each.Harm == Harm.Down)], naming);
+        int RankOf((HurtService Service, string Peer) each) => each.Peer.Length > 0 ? 0 : down.RankOf(each.Service.Name);
+        int DependentsOf((HurtService Service, string Peer) each) =>
+            each.Peer.Length > 0 ? 0 : down.Callers[each.Service.Name].Union(naming[each.Service.Name]).Count();
         static int MaxOf(Harm harm) => harm == Harm.Down ? MaxDown : MaxListed;
 
-        // What others depend on comes first. The index of the check stands for its time, which costs more to find.
+        // Without a rank, what others depend on comes first. The index of the check stands for its time, which costs more to find.
         IEnumerable<(HurtService Service, string Peer)> listed = Enum.GetValues<Harm>().SelectMany(harm => byHarm[harm]
-            .OrderByDescending(each => (DependentsOf(each), each.Service.LostShare, each.Service.Worst.ModifyIndex))
+            .OrderBy(each => RankOf(each) is > 0 and int rank ? rank : int.MaxValue)
+            .ThenByDescending(each => (DependentsOf(each), each.Service.LostShare, each.Service.Worst.ModifyIndex))
             .Take(MaxOf(harm)));
         json.Name("services"u8);
         json.ObjectList(listed, each =>
         {
             WriteService(json, each.Service, each.Peer);
             json.Member("dependents"u8, DependentsOf(each));
-            json.Member("callerCount"u8, CallersOfOne(each).Count());
-            WriteNames(json, "callers", CallersOfOne(each));
+            WriteRank(json, RankOf(each), each.Peer.Length > 0 ? [] : down.Callers[each.Service.Name]);
         });
-        WriteMore(json, "moreServices", harm => Math.Max(0, byHarm[harm].Count() - MaxOf(harm)));
-    }
 
-    private ILookup<string, string> CallersOf(IEnumerable<(HurtService Service, string Peer)> down)
-    {
-        HashSet<string> names = new(down.Select(static each => each.Service.Name), StringComparer.OrdinalIgnoreCase);
-        return (names.Count == 0 ? [] : mesh.Of(root)).Where(call => names.Contains(call.Destination) && !mesh.IsDenied(root, call))
-            .ToLookup(static call => call.Destination, static call => call.Source, StringComparer.OrdinalIgnoreCase);
+        // Pages of older releases would not understand a service without instances, so these have a list of their own.
+        json.Name("gone"u8);
+        json.ObjectList(down.Gone.Take(MaxDown), name =>
+        {
+            json.Member("name"u8, name);
+            WriteRank(json, down.RankOf(name), down.Callers[name]);
+        });
+        int moreGone = Math.Max(0, down.Gone.Count - MaxDown);
+        WriteMore(json, "moreServices", harm => Math.Max(0, byHarm[harm].Count() - MaxOf(harm)) + (harm == Harm.Down ? moreGone : 0));
     }
 
     /// <summary>The names are those of the topic <c>services</c>.</summary>

@@ -102,6 +102,16 @@ export const okOf = row => `${number(row.instances - row.bad)} of ${number(row.i
 export const isDown = row => row.critical > 0 && row.critical + row.maintenance === row.instances;
 
 /**
+ * True if a service is critical, but some of its calls still work.
+ * @param {Row} row
+ */
+export const isPartlyDown = row =>
+  row.status === 'critical' && row.trouble?.Harm !== 'outage' && (row.critical ? !isDown(row) : row.trouble?.Harm === 'partial');
+
+/** Why a service is down that others call, and that has no instance. */
+export const nothingRegistered = 'Nothing is registered';
+
+/**
  * The share of its instances that a service has lost, from 0 to 1. A report of proxies counts for all or none.
  * @param {Row} row
  */

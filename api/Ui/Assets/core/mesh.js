@@ -22,12 +22,19 @@ const firstNeighbours = 6;
  */
 export function graphOf(rows, troubled, reports) {
   const healthOf = new Map(troubled.filter(row => !row.peer).map(row => [row.name, row]));
+  const gone = new Set(rows.filter(row => row.gone).map(row => row.name));
+  /** @param {string} name */
+  function whyDown(name) {
+    const health = healthOf.get(name);
+    if (gone.has(name)) return `${name} is not registered`;
+    return health && isDown(health) ? `${name} has no healthy instance` : '';
+  }
   /** @type {Map<string, Service>} */
   const services = new Map();
   /** @type {(name: string, row?: Row) => Service} */
   function serviceOf(name, row) {
     const health = healthOf.get(name), instances = row?.instances ?? health?.instances ?? 0;
-    const status = health?.status ?? (instances ? 'passing' : 'unknown');
+    const status = gone.has(name) ? 'critical' : health?.status ?? (instances ? 'passing' : 'unknown');
     const service = services.get(name) ?? { name, kind: row?.kind ?? '', instances, status, health, calls: [] };
     services.set(name, service);
     return service;
@@ -36,11 +43,10 @@ export function graphOf(rows, troubled, reports) {
   const calls = new Map();
   /** @type {(source: string, destination: string) => Call} */
   function callOf(source, destination) {
-    const key = `${source}\n${destination}`, known = calls.get(key), health = healthOf.get(destination);
+    const key = `${source}\n${destination}`, known = calls.get(key), why = whyDown(destination);
     if (known) return known;
     /** @type {Call} */
-    const call = health && isDown(health) ? { source, destination, state: 'failing', why: `${destination} has no healthy instance` }
-      : { source, destination, state: 'usual', why: '' };
+    const call = { source, destination, state: why ? 'failing' : 'usual', why };
     calls.set(key, call);
     for (const name of [source, destination]) serviceOf(name).calls.push(call);
     return call;
@@ -70,7 +76,7 @@ const isHurt = service => rank(service.status) <= rank('warning') || service.cal
 function byInterest(services, start) {
   /** @param {Service} service */
   const harmOf = service =>
-    rank(service.status) <= rank('critical') ? 2 + lostShare(service.health ?? {}) : Number(isHurt(service));
+    rank(service.status) <= rank('critical') ? 2 + (service.health ? lostShare(service.health) : 1) : Number(isHurt(service));
   const worstFirst = [...services.values()].map(service => ({ service, harm: harmOf(service) }))
     .sort((a, b) => b.harm - a.harm || b.service.calls.length - a.service.calls.length).map(each => each.service);
   const places = new Map(worstFirst.map((service, i) => [service.name, i]));

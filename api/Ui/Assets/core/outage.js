@@ -1,5 +1,5 @@
 // What the overview ranks: the services and nodes that do not pass, and the causes that the servers have found (ui 4.1).
-import { isDown, lostShare, troubledTopic, withReports } from './health.js';
+import { isDown, lostShare, nothingRegistered, troubledTopic, withReports } from './health.js';
 import { hasTopic } from './store.js';
 
 /**
@@ -38,26 +38,41 @@ const unlisted = (dc, isNode, counts) => Object.entries(counts).filter(([, count
   .map(([harm, count]) => ({ dc, isNode, harm, status: harm === 'down' || harm === 'partly' ? 'critical' : harm, count }));
 
 /**
- * Within a harm: what others depend on, then the larger share of lost instances, then the newer.
+ * A service that is called, but not registered.
+ * @type {(row: Row) => Row}
+ */
+const asGone = row =>
+  ({ ...row, unique: `gone ${row.dc}/${row.name}`, isGone: true, status: 'critical', harm: 'down', why: nothingRegistered });
+
+/**
+ * The servers rank what is down, unless they run an older release.
+ * @param {Row} row
+ */
+const rankOf = row => row.rank || Number.MAX_SAFE_INTEGER;
+
+/**
+ * Within a harm: by rank, then what others depend on, then the larger share of lost instances, then the newer.
  * @type {(a: Row, b: Row) => number}
  */
-const byHarm = (a, b) => (b.dependents ?? 0) - (a.dependents ?? 0) || lostShare(b) - lostShare(a) || Math.abs(b.since) - Math.abs(a.since);
+const byHarm = (a, b) => rankOf(a) - rankOf(b) || (b.dependents ?? 0) - (a.dependents ?? 0)
+  || lostShare(b) - lostShare(a) || Math.abs(b.since) - Math.abs(a.since);
 
 /** @type {(place: Place) => Outage} */
 export function outageOf(place) {
   /** @type {Row[]} */
   const overviews = place.topic('overview').rows.map((/** @type {Row} */ row) => ({ ...row.overview, dc: row.dc }));
   /** @type {(name: string) => any[]} */
-  const allOf = name => overviews.flatMap(({ dc, [name]: rows }) => rows.map((/** @type {Row} */ row) => ({ ...row, dc })));
+  const allOf = name => overviews.flatMap(({ dc, [name]: rows = [] }) => rows.map((/** @type {Row} */ row) => ({ ...row, dc })));
   const [services, checks] = !hasTopic('overview') ? [place.topic(troubledTopic()).rows, place.topic('failing').rows]
     : [allOf('services').map(row => ({ ...row, unique: `${row.dc}/${row.peer && `${row.peer}/`}${row.name}` })), allOf('nodes')];
   /** @type {Row[]} */
   const troubled = withReports(place, services, true).filter(row => row.kind !== 'connect-proxy' && row.status !== 'passing')
     .map(row => ({ ...row, harm: harmOf(row) }));
-  const listed = [...troubled.sort(byHarm), ...nodesOf(checks).sort(byHarm)];
+  const listed = [...[...troubled, ...allOf('gone').map(asGone)].sort(byHarm), ...nodesOf(checks).sort(byHarm)];
   const more = overviews.flatMap(each => [...unlisted(each.dc, false, each.moreServices), ...unlisted(each.dc, true, each.moreNodes)]);
   // A service that is known only from a report may be among the unlisted ones, and must not count twice.
-  const counted = listed.filter(row => row.isNode || row.instances || !more.some(each => each.dc === row.dc && !each.isNode));
+  const counted = listed.filter(row =>
+    row.isNode || row.isGone || row.instances || !more.some(each => each.dc === row.dc && !each.isNode));
   return {
     listed,
     causes: allOf('causes').sort((a, b) => b.downCount - a.downCount),

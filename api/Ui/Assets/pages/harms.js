@@ -35,10 +35,17 @@ const sinceOf = ({ dc, since }) => html`<span class="time">${since ? html`<a
 /** @param {Row} trouble */
 const atProxies = ({ Affected: affected, Total: total }) => `at ${number(affected)} of ${count(total, 'proxy', 'proxies')}`;
 
+/** @param {Row} each */
+function placesOf(each) {
+  if (each.isNode) return 'node';
+  if (each.isGone) return html`<b class="bad">no instance</b>`;
+  return each.bad ? shareOf(each) : atProxies(each.trouble);
+}
+
 /** @param {any} each */
 const row = each => keyed(each.unique, html`<li>${status(each.status)}
   <b title=${each.name}>${(each.isNode ? toNode : toService)(each.name, each)}${origin(each)}${role(each)}</b>
-  <span class="places">${each.isNode ? 'node' : each.bad ? shareOf(each) : atProxies(each.trouble)}</span>
+  <span class="places">${placesOf(each)}</span>
   <span class="why" title=${each.why}>${brief(each.why)}</span>${sinceOf(each)}
   ${each.callerCount > 0 && html`<span class="more">Called by ${services(each.callers, each.callerCount, each.dc)}</span>`}</li>`);
 

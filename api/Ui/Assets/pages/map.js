@@ -1,7 +1,7 @@
 // Which services call which, and where does that fail?
 import { datacenter, get } from '../core/api.js';
 import { count, number } from '../core/format.js';
-import { okOf, troubledTopic, withReports } from '../core/health.js';
+import { isPartlyDown, okOf, troubledTopic, withReports } from '../core/health.js';
 import { html, keyed } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { box } from '../core/layout.js';
@@ -35,9 +35,18 @@ const toMap = name => html`<a href=${linkWith({ around: name }, 'map')}>${name}<
  */
 const shortened = name => name.length > 19 ? `${name.slice(0, 8)}...${name.slice(-9)}` : name;
 
+/** @param {Service} service */
+const isPartly = ({ health }) => !!health && isPartlyDown(health);
+
+/**
+ * Red is for what is lost, so that it stands out among the services that only miss some instances.
+ * @param {Service} service
+ */
+const shapeOf = service => isPartly(service) ? status('warning', 'partly down') : status(service.status);
+
 /** @type {(title: string, services: Service[]) => unknown} */
 const namesOf = (title, services) => services.length > 0 && html`<p>${title}: ${services.slice(0, mostNames).map((each, i) =>
-  html`${i ? ', ' : ''}${status(each.status)} ${toMap(each.name)}`)}${
+  html`${i ? ', ' : ''}${shapeOf(each)} ${toMap(each.name)}`)}${
   services.length > mostNames && ` and ${number(services.length - mostNames)} more`}</p>`;
 
 /** @param {Service} service */
@@ -50,9 +59,10 @@ function boxOf({ redraw, query }, service, { left, top }, map) {
   /** @param {string} next */
   const point = next => () => { pointedAt = next; redraw(); };
   const frame = `left: ${left}px; top: ${top}px; width: ${box.width}px; height: ${box.height}px`;
-  return keyed(name, html`<li class=${service.status} aria-current=${name === query.get('around') && 'true'} .style=${frame}
+  return keyed(name, html`<li class=${isPartly(service) ? 'partly' : service.status} title=${service.health?.why ?? ''}
+    aria-current=${name === query.get('around') && 'true'} .style=${frame}
     @pointerenter=${point(name)} @pointerleave=${point('')} @focusin=${point(name)} @focusout=${point('')}>
-    <p>${status(service.status)} <a href=${link('services', name, 'topology')} title=${name}>${shortened(name)}</a></p>
+    <p>${shapeOf(service)} <a href=${link('services', name, 'topology')} title=${name}>${shortened(name)}</a></p>
     <p class="dim">${sizeOf(service)} ${folded > 0 && html`<a href=${linkWith({ around: name }, 'map')}
       aria-label=${`${count(folded, 'more neighbour')} of ${name}`}>+${number(folded)} more</a>`}</p>
     ${called.length > 0 && html`<span class="hidden">calls ${called.join(', ')}</span>`}</li>`);

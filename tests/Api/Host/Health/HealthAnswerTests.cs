@@ -121,6 +121,32 @@ public sealed class HealthAnswerTests
     }
 
     [Fact]
+    public async Task Services_that_are_down_or_gone_come_in_the_order_of_their_ranks()
+    {
+        const string Row = """
+            {"services":[{"name":"db","rank":1},{"name":"api","rank":2,"callers":["a","b"],"callerCount":2,"dependents":2}],
+            "gone":[{"name":"mail","rank":3,"callers":["a"],"callerCount":1}]}
+            """;
+        await using FakeAgent agent = new FakeAgent().Answer(Troubles, "{}").Answer(Live, Cluster + NoChecks + $$"""
+            event: overview
+            data: {"cols":["id","overview"],"rows":[["overview",{{Row.ReplaceLineEndings("")}}]]}
+
+            event: troubled
+            data: {"cols":["name","instances","critical","why"],"rows":[["api",3,3,"no db"],["db",1,1,"full"]]}
+            """);
+
+        Assert.Equal((2, """
+            3 services need attention
+
+            Down
+              db    0 of 1 ok      full
+              api   0 of 3 ok      no db | called by a, b
+              mail  no instance    Nothing is registered | called by a
+
+            """, ""), await RunAsync(agent));
+    }
+
+    [Fact]
     public async Task Servers_that_know_no_causes_are_asked_again_without_them()
     {
         await using FakeAgent agent = new FakeAgent().Answer(Live, "Unknown topic: overview", 400);

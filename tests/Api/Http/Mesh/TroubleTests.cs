@@ -270,10 +270,11 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
             await mesh.Server.WriteAsync("/v1/acl/policy", $"{{'Name':'{readable}','Rules':'{rules}'}}");
             await mesh.Server.WriteAsync("/v1/acl/token", $"{{'SecretID':'{token}','Policies':[{{'Name':'{readable}'}}]}}");
 
-            Assert.Equal(readable == _web ? "WEB configuration risk 1/2 []" : "DB local-service outage 2/2 []", await OverviewAsync(token));
-            foreach (string route in (string[])["traffic", "live"])
+            string ofWeb = "WEB errors outage 1/1 []; WEB configuration risk 1/2 []";
+            Assert.Equal(readable == _web ? ofWeb : "DB local-service outage 2/2 []", await OverviewAsync(token));
+            foreach (string route in (string[])[$"traffic/{readable}", $"live/{readable}", "troubles", "calls"])
             {
-                Reply seen = await mesh.Client.GetAsync($"/v1/internal/mesh/{route}/{readable}?token={token}");
+                Reply seen = await mesh.Client.GetAsync($"/v1/internal/mesh/{route}?token={token}");
                 Assert.Equal((200, false), (seen.Status, seen.Body.Contains(hidden, StringComparison.Ordinal)));
             }
         }

@@ -47,6 +47,74 @@ public sealed class CauseTests
         Assert.Equal(["Instances fail on 10 of 10 nodes with rack=r3: no route to host"], await fleet.CausesAsync());
     }
 
+    [Fact]
+    public async Task A_zone_of_three_living_nodes_is_found_beside_three_that_are_well()
+    {
+        await using Fleet fleet = await Fleet.StartAsync(0);
+        for (int at = 0; at < 6 * 8; at++)
+            fleet.Add(47 + (at % 6), $"svc{at / 6}", at % 6 < 3 ? "no route to host" : null);
+
+        Assert.Matches("^Instances fail on 3 of 3 nodes with (zone=z0|rack=r4)", Assert.Single(await fleet.CausesAsync()));
+    }
+
+    [Theory]
+    [InlineData("dial tcp 10.9.9.9:5432: refused", 10, "110 instances of 11 services fail alike")]
+    [InlineData("dial tcp 10.9.9.9:5432: refused", 8, "88 instances of 11 services fail alike")]
+    [InlineData("no database", 10, "110 instances of 11 services fail alike")]
+    public async Task Where_the_failing_services_run_is_not_why_they_fail(string output, int failing, string expected)
+    {
+        await using Fleet fleet = await Fleet.StartAsync(50);
+        for (int at = 0; at < 10 * 11; at++)
+            fleet.Add(at % 10, $"svc{at / 10}", (at + (at / 10)) % 10 < failing ? output : null);
+        for (int node = 0; node < 50; node++)
+            fleet.Add(node, "exporter");
+
+        Assert.Equal([$"{expected}: {output}"], await fleet.CausesAsync());
+    }
+
+    [Fact]
+    public async Task Lost_nodes_whose_services_run_nowhere_else_are_only_counted()
+    {
+        await using Fleet fleet = await Fleet.StartAsync(50);
+        for (int node = 0; node < 10; node++)
+        {
+            fleet.Add(node, "web");
+            fleet.Fail(node);
+        }
+
+        Assert.Equal([$"10 of 50 nodes are down: {Unreachable}"], await fleet.CausesAsync());
+    }
+
+    [Fact]
+    public async Task A_lost_node_is_not_blamed_for_services_that_fail_on_living_ones_too()
+    {
+        await using Fleet fleet = await Fleet.StartAsync(2);
+        foreach (string service in new[] { "a", "b" })
+        {
+            fleet.Add(0, service, $"no {service}");
+            fleet.Add(1, service);
+        }
+
+        fleet.Fail(1);
+
+        Assert.Empty(await fleet.CausesAsync());
+    }
+
+    [Fact]
+    public async Task Instances_in_maintenance_are_no_control_for_a_tag()
+    {
+        await using Fleet fleet = await Fleet.StartAsync(30);
+        for (int node = 0; node < 30; node++)
+        {
+            fleet.Add(node, "other");
+            fleet.Add(node, "web", node % 5 == 0 ? "refused" : null, node % 5 == 0 ? "v2" : "v1");
+            if (node % 5 != 0)
+                fleet.Check(node, "web", $"{CheckRecord.ServiceMaintenance}web", CheckStatus.Critical, "");
+        }
+
+        Assert.Equal(["6 of 30 instances of web fail alike: refused"], await fleet.CausesAsync());
+    }
+
     [Theory]
     [InlineData(false, "6 of 6 instances of web with tag v2 fail: dial tcp *: refused")]
     [InlineData(true, "30 of 30 instances of web fail alike: dial tcp *: refused")]
@@ -131,6 +199,7 @@ public sealed class CauseTests
         await using Fleet fleet = await Fleet.StartAsync(100);
         for (int node = 70; node < 80; node++)
         {
+            fleet.Add(node - 50, "web");
             fleet.Add(node, "secret");
             fleet.Add(node, "web");
             fleet.Fail(node);

@@ -92,7 +92,8 @@ public sealed class OverviewTests
     {
         await using Fleet fleet = await StartMeshAsync();
 
-        Assert.Equal("""["api","",1,["db"],[]] ["cron","",1,["db"],["db"]] ["db","",1,[],[]] ["web","",1,["db"],[]]""",
+        Assert.Equal(
+            """["api","",1,["db"],[],false] ["cron","",1,["db"],["db"],false] ["db","",1,[],[],false] ["web","",1,["db"],[],false]""",
             string.Join(' ', await fleet.RowsAsync(new CallsTopic(fleet.Mesh) { Name = "calls" })));
     }
 

@@ -32,9 +32,9 @@ internal sealed partial class CauseJudge(DrawnOutage outage)
         if (cause.Text.EndsWith(" fail alike", StringComparison.Ordinal))
             return OfAlike(cause);
         if (cause.Text.EndsWith(" nodes are down, in no pattern of their meta", StringComparison.Ordinal))
-            return Most(cause, member => _hosts[member.Node.Name].DownBy)?.Kind == DrawnOutage.LostPlace ? CauseWorth.False : CauseWorth.True;
+            return Most(cause, DownBy)?.Kind == DrawnOutage.LostPlace ? CauseWorth.False : CauseWorth.True;
         bool onlyCounts = cause.Text.EndsWith(" nodes are down", StringComparison.Ordinal);
-        return onlyCounts && cause.Members.All(member => _hosts[member.Node.Name].DownBy is not null) ? CauseWorth.True : CauseWorth.False;
+        return onlyCounts && cause.Members.All(member => DownBy(member) is not null) ? CauseWorth.True : CauseWorth.False;
     }
 
     [GeneratedRegex(@" nodes with (\w+)=(\w+)( are down)?$")]
@@ -49,6 +49,8 @@ internal sealed partial class CauseJudge(DrawnOutage outage)
     /// <summary>Returns the mishap behind more than half of the members; null if there is none.</summary>
     private static Mishap? Most(Cause cause, Func<Failure, Mishap?> behind) =>
         cause.Members.Select(behind).GroupBy(static each => each).FirstOrDefault(same => 2 * same.Count() > cause.Members.Count)?.Key;
+
+    private Mishap? DownBy(Failure member) => _hosts[member.Node.Name].DownBy;
 
     private CauseWorth Of(Mishap? real) => real switch
     {
