@@ -21,18 +21,19 @@ internal sealed class AlikeOutputs(Failures failures)
     /// <summary>Returns the texts and patterns that take whole services. Single instances say "connection refused" any day.</summary>
     public List<Cause> ByWords(List<InstanceFailure> instances)
     {
-        List<Cause> causes = [.. instances.Where(static each => each.Pattern.Specific is not null)
-            .GroupBy(static each => each.Pattern.Specific).Where(same => IsMostOf(same, instances)).Select(OfServices).OfType<Cause>()];
-        HashSet<Failure> explained = [.. causes.SelectMany(static cause => cause.Members)];
-        foreach (IGrouping<string, InstanceFailure> same in instances.Where(each => !explained.Contains(each))
-            .GroupBy(static each => each.Pattern.General))
+        var causes = new List<Cause>();
+        var explained = new HashSet<Failure>();
+        void Add(IEnumerable<Cause?> found)
         {
-            if (TakesWholeServices(same) && OfServices(same) is { } shared)
-                causes.Add(shared);
-            else
-                causes.AddRange(Taken(same).Where(StandsOut).Select(static ofOne => Of([.. ofOne])).OfType<Cause>());
+            causes.AddRange(found.OfType<Cause>());
+            explained.UnionWith(causes.SelectMany(static cause => cause.Members));
         }
 
+        IEnumerable<InstanceFailure> left = instances.Where(each => !explained.Contains(each));
+        Add(left.Where(static each => each.Pattern.Specific is not null).GroupBy(static each => each.Pattern.Specific)
+            .Where(same => IsMostOf(same, instances)).Select(OfServices));
+        Add(left.GroupBy(static each => each.Pattern.General).Where(TakesWholeServices).Select(OfServices));
+        Add(left.GroupBy(static each => each.Pattern.General).SelectMany(Taken).Where(StandsOut).Select(static ofOne => Of([.. ofOne])));
         return causes;
     }
 
@@ -51,8 +52,14 @@ internal sealed class AlikeOutputs(Failures failures)
         return 2 * services.Count(static service => service.Harm == Harm.Down) > services.Count;
     }
 
-    private static Cause? OfServices(IEnumerable<InstanceFailure> same) =>
-        Taken(same).ToList() is { Count: >= LeastServices } taken ? Of([.. taken.SelectMany(static ofOne => ofOne)]) : null;
+    /// <summary>A service that would be most of the group keeps its own line, since the same words may be all that it shares.</summary>
+    private static Cause? OfServices(IEnumerable<InstanceFailure> same)
+    {
+        List<IGrouping<HurtService, InstanceFailure>> taken = [.. Taken(same)];
+        int all = taken.Sum(static ofOne => ofOne.Count());
+        taken.RemoveAll(ofOne => 2 * ofOne.Count() >= all);
+        return taken.Count >= LeastServices ? Of([.. taken.SelectMany(static ofOne => ofOne)]) : null;
+    }
 
     /// <summary>Returns the cause of instances with one output; null if they are too few.</summary>
     private static Cause? Of(List<InstanceFailure> members)
