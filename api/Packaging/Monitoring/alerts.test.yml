@@ -305,6 +305,15 @@ tests:
       - {eval_time: 30m, expr: 'count(ALERTS{alertname="PraetorBackgroundFailure", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 45m, expr: 'count(ALERTS{alertname="PraetorBackgroundFailure", alertstate="firing"})', exp_samples: []}
 
+  - name: PraetorDutyFails
+    interval: 1m
+    input_series:
+      - series: consul_background_failing{job="praetor", instance="c1"}
+        values: 0x19 1x40
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorDutyFails"})', exp_samples: []}
+      - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorDutyFails", alertstate="firing"})', exp_samples: [{value: 1}]}
+
   - name: PraetorCertificateEndsSoon
     interval: 1m
     input_series:

@@ -253,6 +253,16 @@ groups:
           remedy: >-
             Read the [ERROR] line in its log. If the failure repeats, restart the agent and report that line.
 
+      - alert: PraetorDutyFails
+        expr: consul_background_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Work of {{ $labels.instance }} keeps failing, such as the reload of its files, a watch or replication.
+          remedy: >-
+            "praetor doctor" at that agent names it and its cause. After a failed reload, do not restart the agent: it would not start.
+
   - name: praetor-certificates
     rules:
       - alert: PraetorCertificateEndsSoon

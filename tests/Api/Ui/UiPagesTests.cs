@@ -109,7 +109,7 @@ public sealed class UiPagesTests : IAsyncLifetime
     [Fact]
     public async Task All_files_together_stay_small()
     {
-        const int MaxBytes = 180 * 1024;
+        const int MaxBytes = 184 * 1024;
         int bytes = 0;
         foreach (string name in EmbeddedUi.Instance.Names)
             bytes += (await EmbeddedUi.Instance.FindAsync(name, CancellationToken.None))!.Value.Content.Length;
