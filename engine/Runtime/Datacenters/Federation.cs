@@ -29,8 +29,9 @@ public sealed record WanView(Func<IReadOnlyList<Member>> Members, Func<IReadOnly
 /// <param name="meter">Counts the requests by datacenter. Optional.</param>
 public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSpan holdTime, int seed, TimeProvider time, ILogger log, Meter? meter = null)
 {
-    // Counter [datacenter]: Requests sent to another datacenter.
     private readonly DutyState _forwarding = DutyState.Lapsing("other datacenter");
+
+    // Counter [datacenter]: Requests sent to another datacenter.
     private readonly Counter<long>? _crossed = meter?.CreateCounter<long>("rpc.cross-dc");
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SilenceProbes> _probes = new(StringComparer.Ordinal);
