@@ -21,6 +21,8 @@ internal sealed class AlikeOutputs(Failures failures)
     /// <summary>Returns the texts and patterns that take whole services. Single instances say "connection refused" any day.</summary>
     public List<Cause> ByWords(List<InstanceFailure> instances)
     {
+        if (!instances.Exists(static each => each.Service.Running.MostlyFails))
+            return [];
         var causes = new List<Cause>();
         var explained = new HashSet<Failure>();
         void Add(IEnumerable<Cause?> found)
@@ -41,7 +43,8 @@ internal sealed class AlikeOutputs(Failures failures)
 
     /// <summary>Returns the failures of each service of which they are at least half.</summary>
     private static IEnumerable<IGrouping<HurtService, InstanceFailure>> Taken(IEnumerable<InstanceFailure> same) =>
-        same.GroupBy(static each => each.Service).Where(static ofOne => SampleOf(ofOne).MostlyFails);
+        same.Where(static each => each.Service.Running.MostlyFails).GroupBy(static each => each.Service)
+            .Where(static ofOne => SampleOf(ofOne).MostlyFails);
 
     /// <summary>True if a text is most of an outage, and most of its services are down.</summary>
     private static bool IsMostOf(IEnumerable<InstanceFailure> same, List<InstanceFailure> all)

@@ -23,6 +23,9 @@ internal sealed class BadTags(CatalogTables catalog, Failures failures, LivingNo
         if (service.Running is not { Failing: >= Coincidence.LeastFailing, Well: > 0 } || service.Variants.Count < 2)
             return false;
         int absent = service.Instances - service.Running.Size;
+        // A tag has at least the instances of the smallest variant, and half of them must fail.
+        if (2 * service.Running.Failing < service.Variants.Min(static each => each.Count) - absent)
+            return false;
         Dictionary<string, int> sizes = service.Variants.SelectMany(static each => each.Tags.Distinct().Select(tag => (tag, each.Count)))
             .AggregateBy(static each => each.tag, 0, static (sum, each) => sum + each.Count).ToDictionary();
         return failing.SelectMany(static each => each.Tags.Distinct()).CountBy(static tag => tag)

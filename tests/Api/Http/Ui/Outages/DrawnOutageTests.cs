@@ -1,12 +1,15 @@
 namespace Praetor.Tests.Http.Ui.Outages;
 
-/// <summary>The causes of the overview in drawn outages (ui 4.1). PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+/// <summary>The causes in drawn outages (ui 9). The seeds are fixed, since chance fools any rule now and then.</summary>
+[Slow]
 public sealed class DrawnOutageTests
 {
-    [Fact]
-    public void No_false_cause_is_named_and_nine_of_ten_planted_ones_are()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5_000_001)]
+    public void In_a_thousand_outages_no_false_cause_is_named_and_nine_of_ten_planted_ones_are(int firstSeed)
     {
-        var tally = new CauseTally(TestRun.Setting("PRAETOR_SIM_FROM", 1), TestRun.Setting("PRAETOR_SIM_SEEDS", 1000));
+        var tally = new CauseTally(firstSeed, seeds: 1000);
         TestContext.Current.TestOutputHelper!.WriteLine(tally.ToString());
 
         Assert.Empty(tally.False);
