@@ -32,7 +32,8 @@ internal sealed class HealthCommand : ClientCommand
             $ consul health service web
 
         The exit code is 0 if nothing needs attention, 1 for warnings, 2 if something
-        is critical, and 3 after an error. Maintenance is no failure.
+        is critical, and 3 after an error. Maintenance is no failure. An upstream that
+        is not registered is listed, but counts only if proxies report failing calls.
         """;
 
     /// <inheritdoc/>

@@ -26,8 +26,10 @@ internal static class HealthOverview
             Rank = found.Number("rank") is > 0 and long rank ? rank : each.Rank,
             Dependents = found.Number("dependents"),
         };
+
+        // An upstream may be unused, so only calls that do fail change the exit code.
         IEnumerable<Entry> gone = overview.Field("gone").Elements()
-            .Select(static each => new Entry(Down, Severity.Critical, each.Text("name"), "no instance", "Nothing is registered", 0, 1));
+            .Select(static each => new Entry(Down, Severity.Passing, each.Text("name"), "no instance", "Nothing is registered", 0, 1));
         List<Entry> all = [.. OfServices(services, troubles).Concat(gone).Select(WithCallers), .. OfNodes(failing)];
         all.Sort(static (a, b) =>
         {

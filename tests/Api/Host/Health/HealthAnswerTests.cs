@@ -147,6 +147,26 @@ public sealed class HealthAnswerTests
     }
 
     [Fact]
+    public async Task A_service_that_is_gone_leaves_the_exit_code_while_no_call_fails()
+    {
+        await using FakeAgent agent = new FakeAgent().Answer(Troubles, "{}").Answer(Live, Cluster + NoChecks + """
+            event: overview
+            data: {"cols":["id","overview"],"rows":[["overview",{"gone":[{"name":"mail","rank":1,"callers":["a"],"callerCount":1}]}]]}
+
+            event: troubled
+            data: {"cols":["name"],"rows":[]}
+            """);
+
+        Assert.Equal((0, """
+            1 service needs attention
+
+            Down
+              mail  no instance    Nothing is registered | called by a
+
+            """, ""), await RunAsync(agent));
+    }
+
+    [Fact]
     public async Task Servers_that_know_no_causes_are_asked_again_without_them()
     {
         await using FakeAgent agent = new FakeAgent().Answer(Live, "Unknown topic: overview", 400);
