@@ -36,7 +36,7 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
     public Task Next => _failed.Next;
 
     /// <summary>True while a failure may become lasting by time alone, without <see cref="Next"/>.</summary>
-    public bool IsUndecided
+    public bool HasFailingStates
     {
         get
         {

@@ -16,7 +16,8 @@ import pages
 from lab import HTTP_PORT, Failure, Lab, Server, acl_config, create_token
 from large_state import INSTANCES_PER_NODE, SERVICES, Client, Operation, instance, node_of
 
-INSTANCES, SCRAPES = 100_000, 15
+INSTANCES = 100_000
+SCRAPES = 15
 READ_ALL = 'service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
 NOT_ONE_NODE = ' node "other" { policy = "deny" }'
 CRITICAL = re.compile(rb'status="critical"} (\d+)')
@@ -46,7 +47,8 @@ def critical_instances(server: Server, token: str) -> int:
 
 
 def measure(what: str, server: Server, rules: str, critical: int) -> pages.Figure:
-    client, token = Client(server), create_token(server, rules)
+    client = Client(server)
+    token = create_token(server, rules)
     samples = []
     for scrape in range(SCRAPES):
         client.transact(instance_of(0, is_critical=scrape % 2 == 0))

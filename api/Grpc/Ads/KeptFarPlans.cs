@@ -22,6 +22,7 @@ internal sealed class KeptFarPlans : IAsyncDisposable
     /// <summary>How long the entry of a proxy of the catalog outlives its process. Its Envoy may learn more at another server.</summary>
     public static readonly TimeSpan Afterlife = TimeSpan.FromMinutes(5);
 
+    private readonly DutyState _keeping = new("proxy files");
     private readonly string _file;
     private readonly Func<string, string, bool> _isLocal;
     private readonly TimeProvider _time;
@@ -34,7 +35,6 @@ internal sealed class KeptFarPlans : IAsyncDisposable
     private bool _isUnwritten;
     private bool _isWriterSet;
     private bool _isReviewerSet;
-    private volatile bool _hasFailed;
 
     /// <param name="dataDirectory">Empty to keep nothing.</param>
     /// <param name="isLocal">True for a proxy that is registered with this agent, by its node and id.</param>
@@ -171,7 +171,7 @@ internal sealed class KeptFarPlans : IAsyncDisposable
             _isReviewerSet = false;
             KeptFar[] over = [.. _entries.Values.Where(IsOver)];
             Array.ForEach(over, each => _entries.Remove((each.Node, each.Id)));
-            if (over.Length > 0 || _hasFailed || _entries.Values.Any(each => each.SeenMs is null && !_isLocal(each.Node, each.Id)))
+            if (over.Length > 0 || _keeping.IsFailing || _entries.Values.Any(each => each.SeenMs is null && !_isLocal(each.Node, each.Id)))
                 NoteChange();
             SetReviewer();
         }
@@ -213,14 +213,13 @@ internal sealed class KeptFarPlans : IAsyncDisposable
                 DurableFile.Replace(_file, KeptFarFile.Write(entries, NowMs), isSynced: false);
             else if (File.Exists(_file))
                 File.Delete(_file);
-            _hasFailed = false;
+            _keeping.Set(null);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            if (!_hasFailed)
+            if (!_keeping.IsFailing)
                 FeedLog.NotKept(_log, _file, failure.Message);
-            Duties.OfProcess.Report("proxy files", failure, DutyOutcome.Handled);
-            _hasFailed = true;
+            _keeping.Set(failure.Message);
         }
 
         return true;

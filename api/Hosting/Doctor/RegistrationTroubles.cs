@@ -43,7 +43,7 @@ internal static class RegistrationTroubles
 
                 pools.PublishFinding(FailingDuties.Tag, FailingDuties.TagOf(duties));
                 pools.PublishFinding(Tag, string.Join(',', entries));
-                if (entries.Count == 0 && !context.Failures.IsUndecided)
+                if (entries.Count == 0 && !context.Failures.HasFailingStates)
                     await Task.WhenAny(news).WaitAsync(cancellation).ConfigureAwait(false);
                 await context.Time.Delay(s_pause, cancellation).ConfigureAwait(false);
             }

@@ -36,7 +36,9 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     /// <summary>A dead collector delays the end of the agent by this time at most.</summary>
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
 
-    private readonly DutyState _posting;
+    /// <summary>A quiet agent may not post again for long, so one lost batch must not stay a failure.</summary>
+    private readonly DutyState _posting = new("traces") { Lapse = TimeSpan.FromMinutes(2) };
+
     private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(MaxQueued);
     private readonly Duties _duties;
     private readonly LogPace _failures = new(1, pauseMs: 60_000);
@@ -53,7 +55,6 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     public OtlpExporter(OtlpOptions options, TimeProvider time, ILogger log, Meter? meter)
     {
         _duties = new Duties(time);
-        _posting = _duties.State("traces");
         (_options, _time, _log) = (options, time, log);
         meter?.CreateObservableGauge("traces.dropped", () => Dropped); // Gauge: Spans lost since the start.
         _sending = _duties.Loop("traces", _ => SendAllAsync());

@@ -11,7 +11,7 @@ namespace Praetor.Api.Proxy.Security;
 /// <summary>Gets the keys of a JWT provider: from its entry, a file or a URL.</summary>
 internal static class ProviderKeys
 {
-    private static readonly DutyState s_reading = DutyState.Lapsing("JWT keys");
+    private static readonly DutyState s_reading = new("JWT keys") { Lapse = 2 * KeyCache.RetryAfter };
     private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(5);
 
     public static KeyCache Of(JwtProvider provider, TimeProvider time, ILogger log) => new(

@@ -52,7 +52,7 @@ public static class DutyChecks
         WatchQuery => ("The query of a watch keeps failing, so its handler hears of no change.",
             "Correct the watch, or the rights of its token. It asks again by itself."),
         WatchHandler => ("The handler of a watch has failed, so it may have missed a change.",
-            "Repair the handler, or what it calls. It runs again at the next change, and at `praetor reload`."),
+            "Repair the handler, or what it calls. It runs again at the next change, and except for events at `praetor reload`."),
         WatchRights => ("A watch gets an empty result, because its token may not read what it watches.",
             "Give the watch a `token` with the rights that watches.md lists. Without one it uses acl.tokens.default."),
         NodeRights => ("The agent token may not write the agent's node, so its metadata and its coordinate are not updated.",

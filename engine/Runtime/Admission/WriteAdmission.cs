@@ -270,8 +270,11 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
     {
         _refused?.Add(1, KeyValuePair.Create<string, object?>("limit", name));
         if (_pace.MayWrite(Array.IndexOf(s_names, name), NowMs, out long leftOut))
+        {
             LogRefusal(log, reason, LogPace.More(leftOut));
-        _admitting.Set($"writes are refused: {reason}");
+            _admitting.Set($"writes are refused: {reason}");
+        }
+
         return RequestFailure.LimitPrefix + reason;
     }
 

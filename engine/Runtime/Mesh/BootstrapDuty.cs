@@ -65,7 +65,8 @@ public sealed class BootstrapDuty(ServerRuntime server, Func<IReadOnlyList<Confi
     {
         foreach (ConfigEntry entry in _refused.Count > 0 ? entries() : [])
         {
-            (string kind, string name) = (entry.Kind.Name, entry.Name);
+            string kind = entry.Kind.Name;
+            string name = entry.Name;
             if (_refused.TryGetValue((kind, name), out string? refusal) && server.Root.ConfigEntries.FindAny(entry.Kind, name) is null)
             {
                 _writing.Set($"{kind}/{name}: {refusal}");

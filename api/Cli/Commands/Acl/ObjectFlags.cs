@@ -49,10 +49,12 @@ internal sealed class ObjectFlags
     }
 
     /// <summary>What identifies the object in paths.</summary>
-    public async Task<string> FindIdAsync(AclCall call, string verb) =>
-        _id?.Get(call.Flags) is { Length: > 0 } given ? await ResolveGivenAsync(call, given).ConfigureAwait(false)
-        : !_kind.HasId ? Name(call)
-        : (await ReadAsync(call, verb).ConfigureAwait(false)).Text(_kind.IdField);
+    public async Task<string> FindIdAsync(AclCall call, string verb)
+    {
+        if (_id?.Get(call.Flags) is { Length: > 0 } given)
+            return await ResolveGivenAsync(call, given).ConfigureAwait(false);
+        return _kind.HasId ? (await ReadAsync(call, verb).ConfigureAwait(false)).Text(_kind.IdField) : Name(call);
+    }
 
     /// <summary>The whole id for a beginning of one.</summary>
     public static Task<string> ResolveAsync(AclCall call, AclKind kind, string id) => kind.ResolveAsync(call, id, $"Error determining {kind.Noun} ID");

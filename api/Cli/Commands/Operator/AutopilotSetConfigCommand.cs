@@ -44,7 +44,8 @@ internal sealed class AutopilotSetConfigCommand : OperatorCommand
             return call.Io.Fail($"Error querying Autopilot configuration: {read.Error ?? "the agent's answer is not JSON"}");
         foreach ((string field, CliFlag flag, Func<CliCall, JsonNode?> value) in _settings)
         {
-            call.NoEffect(flag.Help == OnlyStored, ", although it is stored", flag);
+            bool isOnlyStored = field is "RedundancyZoneTag" or "DisableUpgradeMigration" or "UpgradeVersionTag";
+            call.NoEffect(isOnlyStored, ", although it is stored", flag);
             if (flag.IsSet(call.Flags))
                 settings[field] = value(call);
         }

@@ -8,15 +8,26 @@ import { keep } from '../core/router.js';
 import { actionColumn, column, numberColumn, Table } from '../core/table.js';
 import { inTransactions } from './folder.js';
 
-const step = 500;
+/**
+ * @typedef {{ Key: string, ModifyIndex: number, Time?: string, By?: string, Exists?: boolean, Incomplete?: boolean,
+ *   Former?: any }} Deletion
+ * @typedef {Deletion & { folder: string }} Row
+ */
 
-/** The last deletion of each key with a prefix, page by page. */
+const step = 500;
+const isDeletion = (/** @type {{ Deleted?: boolean }} */ row) => row.Deleted;
+
+/**
+ * The last deletion of each key with a prefix, page by page.
+ * @param {string} prefix @param {string} query @param {AbortSignal} [signal]
+ * @returns {AsyncGenerator<{ value: Deletion[], more: boolean, isFiltered: boolean }>}
+ */
 async function* pagesOf(prefix, query, signal) {
   for (let after = '', more = true; more;) {
     const path = `kv/${inPath(prefix)}?deleted&limit=${step}&after=${encodeURIComponent(after)}&${query}`;
     // An older server takes this for the read of one key.
     const page = await read(path, { signal }).catch(failure => { if (![400, 404].includes(failure.status)) throw failure; });
-    if (!page?.value.every(row => row.Deleted)) throw new Error('The server that answered is too old to list deleted keys.');
+    if (!page?.value.every(isDeletion)) throw new Error('The server that answered is too old to list deleted keys.');
     const last = page.value[step - 1]?.Key;
     // A name that is no UTF-8 arrives changed, and can lead to the same page again.
     more = !!last && last !== after;
@@ -25,7 +36,7 @@ async function* pagesOf(prefix, query, signal) {
   }
 }
 
-/** Reads some pages for the list. */
+/** Reads some pages for the list. @param {string} folder @param {number} pages @param {AbortSignal} signal */
 export async function readDeleted(folder, pages, signal) {
   const rows = [];
   for await (const { value, more, isFiltered } of pagesOf(folder, '', signal)) {
@@ -34,13 +45,17 @@ export async function readDeleted(folder, pages, signal) {
   }
 }
 
-/** Creates the wanted keys with a prefix again, with the values that were deleted, and says what came of it. */
+/**
+ * Creates the wanted keys with a prefix again, with the values that were deleted, and says what came of it.
+ * @param {string} prefix @param {(row: Deletion) => boolean} isWanted @param {number} expected
+ */
 async function bringBack(prefix, isWanted, expected) {
-  const dc = datacenter.name, newer = [], refused = [], progress = say('Working...', { isKept: true });
+  const dc = datacenter.name, progress = say('Working...', { isKept: true });
+  const /** @type {string[]} */ newer = [], /** @type {string[]} */ refused = [];
   let done = 0, reason = '';
   // An empty folder shows this list by itself, and would leave it at the first key.
   keep({ deleted: '1' });
-  const refuse = (key, why) => { refused.push(key); reason ||= why; };
+  const refuse = (/** @type {string} */ key, /** @type {string} */ why) => { refused.push(key); reason ||= why; };
   async function* writes() {
     for await (const { value } of pagesOf(prefix, `values&dc=${dc}`)) {
       for (const { Key, Exists, Former } of value.filter(isWanted)) {
@@ -50,20 +65,20 @@ async function bringBack(prefix, isWanted, expected) {
       }
     }
   }
-  /** One key fails its whole transaction, and a long value fits none. */
+  /** One key fails its whole transaction, and a long value fits none. @param {any[]} operations */
   async function oneByOne(operations) {
     for (const { KV } of operations) {
       try {
         if (/(^|\/)\.\.?(\/|$)/.test(KV.Key)) refuse(KV.Key, 'A browser cannot write this name.');
         else if (await put(`kv/${inPath(KV.Key)}?cas=0&flags=${flagsOf(KV)}&dc=${dc}`, new Blob([bytesOf(KV.Value)]))) done++;
         else newer.push(KV.Key);
-      } catch (failure) {
+      } catch (/** @type {any} */ failure) {
         if (![400, 403, 409, 413].includes(failure.status)) throw failure;
         refuse(KV.Key, failure.message);
       }
     }
   }
-  const afterEach = keys => { done += keys; progress.update(`${count(done, 'key')} so far...`); };
+  const afterEach = (keys = 0) => { done += keys; progress.update(`${count(done, 'key')} so far...`); };
   const stop = await inTransactions(writes(), afterEach, oneByOne).catch(failure => failure);
   const lost = expected - done - newer.length - refused.length;
   progress.end();
@@ -76,12 +91,13 @@ async function bringBack(prefix, isWanted, expected) {
   ].filter(Boolean).join(' '), { isError: !!stop || refused.length > 0, isKept: done !== expected });
 }
 
-/** Asks before it brings back the keys of the delete with an index, or all without one. */
-async function bringBackMany(folder, index) {
+/** Asks before it brings back the keys of the delete with an index, or all for 0. @param {string} folder */
+async function bringBackMany(folder, index = 0) {
   const dc = datacenter.name, deletes = new Set();
-  let keys = 0, missing = 0;
+  let keys = 0, missing = 0, newest = 0;
   const isCounted = await attempt(async () => {
     for await (const { value } of pagesOf(folder, `dc=${dc}`)) {
+      newest = Math.max(newest, ...value.map(each => each.ModifyIndex));
       for (const row of value.filter(each => !index || each.ModifyIndex === index)) {
         deletes.add(row.ModifyIndex);
         keys++;
@@ -90,14 +106,16 @@ async function bringBackMany(folder, index) {
     }
   });
   if (!isCounted) return;
+  // The command also undoes later deletes, so only the newest has it.
   const line = `praetor kv export -datacenter=${dc} -at=${index - 1} ${quote(folder)} | praetor kv import -datacenter=${dc} -create-only -`;
   const text = html`<p>They are from ${count(deletes.size, 'delete')} below ${folder || 'the root'}. They get their last values and flags,
-    but no locks or leases. No key that exists is overwritten.</p>${index ? commandLine(line) : ''}`;
+    but no locks or leases. No key that exists is overwritten.</p>${index === newest ? commandLine(line) : ''}`;
   const action = `Bring back ${count(missing, 'key')}`;
   if (!await confirm({ title: `${action}?`, action, text }) || dc !== datacenter.name) return;
   await bringBack(folder, row => deletes.has(row.ModifyIndex), keys);
 }
 
+/** @param {Row} row */
 const buttons = ({ Key, Exists, ModifyIndex, folder }) => Exists ? html`<span class="dim">exists again</span>` : html`
   <button type="button" class="small" aria-label=${`Bring back ${Key}`}
     @click=${() => bringBack(Key, row => row.Key === Key, 1)}>Bring back</button>
@@ -106,14 +124,14 @@ const buttons = ({ Key, Exists, ModifyIndex, folder }) => Exists ? html`<span cl
 const table = new Table({
   label: 'Deleted keys', key: 'Key',
   columns: [
-    column('Key', 'Deleted key', 160, 2, row => toKey(row.Key)),
-    column('Time', 'When', 90, 1, row => row.Time ? html`${ago(Date.parse(row.Time))} ago ${writer(row.By)}` : ''),
+    column('Key', 'Deleted key', 160, 2, (/** @type {Row} */ row) => toKey(row.Key)),
+    column('Time', 'When', 90, 1, (/** @type {Row} */ row) => row.Time ? html`${ago(Date.parse(row.Time))} ago ${writer(row.By)}` : ''),
     numberColumn('ModifyIndex', 'Index', 80),
     actionColumn(230, buttons),
   ],
 });
 
-/** The list. `loadMore` asks for a further page. */
+/** @param {string} folder @param {{ rows: Row[], more: boolean, isFiltered: boolean }} read @param {() => void} loadMore */
 export const deletedList = (folder, { rows, more, isFiltered }, loadMore) => html`
   <div class="title"><h2>Deleted keys</h2><span class="gap"></span>
     <button type="button" @click=${() => bringBackMany(folder)}>Bring back all</button></div>

@@ -139,7 +139,8 @@ export const page = {
   enter: place => {
     abort.abort();
     [found, chosen, level, pages] = [null, null, null, 1];
-    [deleted, deletedPages] = [null, 1];
+    deleted = null;
+    deletedPages = 1;
     level = new Reading(() => readLevel(place, level?.value), redraw);
   },
   view: place => {

@@ -59,7 +59,7 @@ public sealed class DutyStateTests
         Assert.Empty(_failures.Lasting());
 
         state.Set("refused");
-        Assert.False(_failures.IsUndecided);
+        Assert.False(_failures.HasFailingStates);
     }
 
     [Theory]
@@ -89,7 +89,7 @@ public sealed class DutyStateTests
         Assert.Null(ConfiguredWatch.TryRead(given, out ConfiguredWatch watch));
         await using var runner = WatchRunner.Start([watch], () => new() { Address = $"{cluster.Agents[0].Address}:8500" },
             NullLoggerFactory.Instance, TimeProvider.System, new WatchHost(Failures: _failures.Report));
-        await AgentHarness.UntilAsync(() => _failures.IsUndecided, "the query does not fail");
+        await AgentHarness.UntilAsync(() => _failures.HasFailingStates, "the query does not fail");
         Assert.Empty(_failures.Lasting());
 
         Wait(30);

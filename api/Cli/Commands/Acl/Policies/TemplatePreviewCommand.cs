@@ -41,9 +41,11 @@ internal sealed class TemplatePreviewCommand : TemplateCommand
         if (name.Length > 0 && file.Length > 0)
             throw new CliFailure(OnlyOne);
         call.Line.NoEffect(file.Length > 0, " with -file", _variables);
-        AclTemplateUse use = name.Length > 0
-            ? new AclTemplateUse(name, TemplateFlags.ReadVariable(_variables.Get(call.Flags)), [])
-            : TemplateFlags.ReadFile(file, call.Line) is [var only] ? only : throw new CliFailure(OnlyOne);
+        IReadOnlyList<AclTemplateUse> uses = name.Length > 0
+            ? [new AclTemplateUse(name, TemplateFlags.ReadVariable(_variables.Get(call.Flags)), [])]
+            : TemplateFlags.ReadFile(file, call.Line);
+        if (uses is not [var use])
+            throw new CliFailure(OnlyOne);
         string path = $"/v1/acl/templated-policy/preview/{ApiQuery.EscapePath(use.Template)}";
         byte[] body = CompactJson.BytesOf(json => AclGrants.WriteVariable(json, use.Variable));
         Show(call, AclKind.Policy,
