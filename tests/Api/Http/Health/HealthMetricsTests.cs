@@ -71,6 +71,7 @@ public sealed partial class HealthMetricsTests(GuardedServer guarded) : IClassFi
         Assert.Contains("{service=\"a\\\"} 7\\n\\\\\u00e9\",status=\"passing\"} 1\n", reply.Body, StringComparison.Ordinal);
     }
 
+    [Slow]
     [Fact]
     public async Task A_long_answer_is_whole_and_keeps_its_type()
     {
@@ -102,6 +103,7 @@ public sealed partial class HealthMetricsTests(GuardedServer guarded) : IClassFi
         Assert.Equal(listed.Header("X-Consul-Results-Filtered-By-ACLs"), counted.Header("X-Consul-Results-Filtered-By-ACLs"));
     }
 
+    [Slow]
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
