@@ -68,7 +68,7 @@ internal sealed partial class AgentFailures(ILogger log, TimeProvider time)
         // Counter [duty]: Failures of background tasks, which then restart.
         _counter = meter.CreateCounter<long>("background.failed");
         _counter.Add(0);
-        // Gauge: Background tasks that keep failing, such as the reload, a watch or replication. The doctor names them.
+        // Gauge: Kinds of background tasks that keep failing, such as the reload or replication. The doctor names them.
         meter.CreateObservableGauge("background.failing", () => (long)Lasting().Count);
     }
 

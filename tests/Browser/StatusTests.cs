@@ -21,14 +21,15 @@ public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : ICl
     ];
 
     [Fact]
-    public Task A_failing_check_moves_to_the_top_with_its_output() => chromium.WalkAsync(agent.Ui, async person =>
+    public Task A_failing_check_joins_the_troubles_with_its_output() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.OpenAsync("");
         await person.SeeAsync("db");
         await person.Page.EvaluateExpressionAsync("window.isSame = true");
         await agent.RegisterAsync("m1", "shop", "critical", "out of money");
         await person.SeeAsync("http: out of money");
-        Assert.Contains("shop", await person.Page.EvaluateExpressionAsync<string>("document.querySelector('.troubles li').innerText"), StringComparison.Ordinal);
+        string troubles = await person.Page.EvaluateExpressionAsync<string>("document.querySelector('.troubles').innerText");
+        Assert.Contains("shop", troubles, StringComparison.Ordinal);
         Assert.Contains("bf1f2a", await person.Page.EvaluateExpressionAsync<string>("document.querySelector('link[rel=icon]').href"), StringComparison.Ordinal);
         Assert.StartsWith("(", await person.Page.GetTitleAsync(), StringComparison.Ordinal);
         await agent.RegisterAsync("m1", "shop", "passing", "paid");
