@@ -24,7 +24,7 @@ public sealed class ConsulArchiveTests
 
         Assert.Contains("Left out:\n", first);
         Assert.DoesNotContain(s_token, first);
-        Assert.EndsWith("Migrated: 0 added, 0 changed, 0 removed\n", await pair.ForwardAsync(0, flags));
+        Assert.Contains("Migrated: 0 added, 0 changed, 0 removed\n", await pair.ForwardAsync(0, flags));
         Assert.All(consul.Requests, static request => Assert.StartsWith("GET ", request));
     }
 

@@ -57,6 +57,7 @@ public sealed partial class ConformanceTests
         GET /v1/health/service/conf-web?passing||200|[{"Node":
         GET /v1/health/service/conf-web?passing=x||400|=Invalid value for ?passing
         GET /v1/health/service/||400|=Missing service name
+        GET /v1/health/metrics||200|# HELP consul_service_instances
         GET /v1/health/services?passing&service=conf-web||200|[{"Node":
         GET /v1/health/services?format=prometheus||200|[{"targets":
         GET /v1/health/services?format=xml||400|Invalid value for ?format

@@ -23,7 +23,9 @@ public sealed class PodSidecarTests : IAsyncLifetime
 
     private string BearerFile => Path.Join(_directory.Path, "token");
 
-    private string Flags => $"-pod=p1 -login-bearer-token-file={BearerFile} -status-addr={Server.Address}:{_status}";
+    private string LoginFlags => $"-pod=p1 -login-bearer-token-file={BearerFile}";
+
+    private string Flags => $"{LoginFlags} -status-addr={Server.Address}:{_status}";
 
     public async ValueTask InitializeAsync()
     {
@@ -137,7 +139,7 @@ public sealed class PodSidecarTests : IAsyncLifetime
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6, "needs IPv6");
         int port = FreePort();
-        await using var proxy = new RunningProxy(Server, $"{Flags} -status-addr=0.0.0.0:{port}");
+        await using var proxy = new RunningProxy(Server, $"{LoginFlags} -status-addr=0.0.0.0:{port}");
 
         await UntilTextAsync(() => StatusAtAsync($"http://127.0.0.1:{port}/probe/"), "404");
 
