@@ -100,8 +100,8 @@ def parse() -> argparse.Namespace:
     if min([given.instances, *given.beside]) < MIN_INSTANCES or min(given.rounds, given.seconds) < 1:
         parser.error(f"a run needs at least {MIN_INSTANCES} instances, and one round of one second")
     is_whole = (given.instances, given.rounds, given.seconds, given.only) == (INSTANCES, ROUNDS[given.kind], SECONDS[given.kind], "")
-    if given.record and not (is_whole and given.others):
-        parser.error("--record needs a program to compare with, and the default size, rounds and rows, which the pages describe")
+    if given.record and not (is_whole and (given.others or given.kind == "costs")):
+        parser.error("--record needs the default size, rounds and rows, which the pages describe, and for rates a program to compare with")
     if given.kind == "rates" and not (find_tool("wrk") and find_tool("cc")):
         parser.error("rates needs wrk and a C compiler")
     return given

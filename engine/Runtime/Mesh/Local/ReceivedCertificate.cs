@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Praetor.Runtime.Mesh.Local;
@@ -54,10 +55,12 @@ internal sealed class ReceivedCertificate<T> where T : class, IRenewable
 
     private static DateTimeOffset BeginOf(T value)
     {
-        var chain = new X509Certificate2Collection();
-        chain.ImportFromPem(value.Chain);
+        // The first certificate's date is known, and parsing it again is slow.
+        var intermediates = new X509Certificate2Collection();
+        if (PemEncoding.TryFind(value.Chain, out PemFields first))
+            intermediates.ImportFromPem(value.Chain.AsSpan(first.Location.End));
         DateTimeOffset begin = value.ValidAfter;
-        foreach (X509Certificate2 certificate in chain)
+        foreach (X509Certificate2 certificate in intermediates)
         {
             if (certificate.NotBefore.ToUniversalTime() > begin.UtcDateTime)
                 begin = certificate.NotBefore.ToUniversalTime();
