@@ -15,7 +15,7 @@ public sealed class CertificateRenewalTests : IDisposable
     private readonly CertificateRenewal<Dated> _renewal;
     private readonly List<DatacenterFailure?> _reports = [];
     private TimeSpan _signerAhead;
-    private string _intermediates = "";
+    private string _chain = "";
     private string _key = "first";
     private int _signings;
 
@@ -61,7 +61,7 @@ public sealed class CertificateRenewalTests : IDisposable
     {
         _renewal.Start();
         Dated first = _renewal.Held!;
-        _intermediates = TestCertificate.Make("new root", null, [], fromYear: 2100).Pem;
+        _chain = TestCertificate.Make("leaf", null, []).Pem + "\n" + TestCertificate.Make("new root", null, [], fromYear: 2100).Pem;
         _key = "second";
 
         _renewal.Expect(_key, TimeSpan.Zero);
@@ -170,7 +170,7 @@ public sealed class CertificateRenewalTests : IDisposable
     private Task<DatacenterAnswer<Dated>> SignAsync(CancellationToken cancellation)
     {
         _signings++;
-        return Task.FromResult(new DatacenterAnswer<Dated>(new Dated(_intermediates, SignersTime - s_minute, SignersTime + s_life, _key)));
+        return Task.FromResult(new DatacenterAnswer<Dated>(new Dated(_chain, SignersTime - s_minute, SignersTime + s_life, _key)));
     }
 
     private sealed record Dated(string Chain, DateTimeOffset ValidAfter, DateTimeOffset ValidBefore, string SigningKeyId) : IRenewable;
