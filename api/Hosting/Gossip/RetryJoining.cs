@@ -30,6 +30,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func
         RetryJoinOptions wan = new(cluster.RetryJoinWan, ports.SerfWan, cluster.RetryIntervalWan, cluster.RetryMaxWan)
         {
             Sources = Sources(cluster.RetryJoinWanCloud),
+            Federation = context.Duties.State("WAN join"),
         };
         if (!IsEmpty(wan))
             context.Duties.Loop("join wan", cancellation => JoinWanAsync(others, wan, cancellation));

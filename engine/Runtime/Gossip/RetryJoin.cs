@@ -20,6 +20,9 @@ public sealed record RetryJoinOptions(IReadOnlyList<string> Addresses, int Defau
 {
     /// <summary>Additional sources of addresses, queried for every attempt.</summary>
     public IReadOnlyList<ISeedSource> Sources { get; init; } = [];
+
+    /// <summary>Fails while the attempts fail and the pool has no other datacenter. Null for the LAN pool.</summary>
+    public DutyState? Federation { get; init; }
 }
 
 /// <summary>Finds members that are not in the configuration, for example through the API of a cloud.</summary>
@@ -36,8 +39,6 @@ public interface ISeedSource
 /// <summary>Joins a pool, once or until it succeeds. Thread-safe.</summary>
 public static class RetryJoin
 {
-    private const string WanDuty = "WAN join";
-
     /// <summary>
     /// Interval of the first rounds. Members that start together must not wait for half a minute if the first was slightly late.
     /// </summary>
@@ -61,7 +62,6 @@ public static class RetryJoin
         string name = NameOf(pool);
         JoinLog.Trying(log, name, string.Join(' ', options.Addresses.Concat(options.Sources.Select(source => source.Name))));
         var backoff = new Backoff(s_firstInterval, options.Interval);
-        var wan = new DutyState(WanDuty, cancellation);
         // The interval may be zero.
         var pace = new LoopPace(time, cancellation);
         for (int attempt = 1; ; attempt++)
@@ -72,7 +72,7 @@ public static class RetryJoin
                 || pool.Members.Any(member => member.Name != pool.Name && member.Status == MemberStatus.Alive)))
             {
                 JoinLog.Joined(log, name, result.Contacted);
-                wan.Set(null);
+                options.Federation?.Set(null);
                 return true;
             }
 
@@ -85,7 +85,7 @@ public static class RetryJoin
 
             TimeSpan pause = backoff.After(attempt);
             JoinLog.Failed(log, name, pause.TotalSeconds, errors);
-            wan.Set(KnowsNoOtherDatacenter(pool) ? errors : null);
+            options.Federation?.Set(KnowsNoOtherDatacenter(pool) ? errors : null);
             await time.Delay(pause, cancellation).ConfigureAwait(false);
             await pace.NextRoundAsync().ConfigureAwait(false);
         }
@@ -102,7 +102,6 @@ public static class RetryJoin
         var backoff = new Backoff(s_firstInterval, options.Interval > s_firstInterval ? options.Interval : s_firstInterval);
         TimeSpan watch = backoff.Longest < s_watchInterval ? backoff.Longest : s_watchInterval;
         (JoinNeed need, int attempts, long attemptedAt, string logged) = (JoinNeed.None, 0, 0, "");
-        var wan = new DutyState(WanDuty, cancellation);
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
@@ -114,7 +113,7 @@ public static class RetryJoin
             if (need != before)
                 (attempts, logged) = (0, "");
             if (need == JoinNeed.None)
-                wan.Set(null);
+                options.Federation?.Set(null);
             if (need == JoinNeed.None || time.GetElapsedTime(attemptedAt) < backoff.After(attempts))
                 continue;
             LogLevel level = need == JoinNeed.Server ? LogLevel.Warning : LogLevel.Information;
@@ -128,14 +127,13 @@ public static class RetryJoin
             if (errors.Length > 0 && errors != logged && needNow() != JoinNeed.None)
                 JoinLog.Failed(log, name, backoff.Longest.TotalSeconds, errors);
             logged = errors;
-            wan.Set(errors.Length > 0 && KnowsNoOtherDatacenter(pool) ? errors : null);
+            options.Federation?.Set(errors.Length > 0 && KnowsNoOtherDatacenter(pool) ? errors : null);
         }
     }
 
     private static string NameOf(GossipLoop pool) => pool.Kind == PoolKind.Lan ? "LAN" : "WAN";
 
-    /// <summary>False for the LAN pool, where missing members have findings of their own.</summary>
-    private static bool KnowsNoOtherDatacenter(GossipLoop pool) => pool.Kind != PoolKind.Lan && pool.Members
+    private static bool KnowsNoOtherDatacenter(GossipLoop pool) => pool.Members
         .Where(static member => member.Status == MemberStatus.Alive).DistinctBy(static member => member.Tags.GetValueOrDefault("dc"))
         .Count() < 2;
 
