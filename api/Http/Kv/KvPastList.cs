@@ -28,7 +28,7 @@ internal sealed class KvPastList(ApiRequest request, VisibleKeys visible, StateR
     private async ValueTask<bool> TryWriteAsync(KvPage page)
     {
         bool isComplete = memory.Holds(at) || IsCompleteInState(page);
-        // Whoever reads pages relies on one whole state.
+        // A page is refused if keys may be missing: its reader would take the pages for the whole prefix.
         if (!isComplete && !page.IsWhole)
             return false;
         if (!isComplete)

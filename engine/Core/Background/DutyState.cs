@@ -31,7 +31,7 @@ public sealed class DutyState(string name, CancellationToken until = default)
     public static DutyState Lapsing(string name) => new(name) { Lapse = UsualPatience };
 
     /// <summary>Notes the outcome of an attempt.</summary>
-    /// <param name="cause">Null for a success. Whoever may read the log may read it.</param>
+    /// <param name="cause">Null for a success. It must hold no secret: a token with agent:read sees it.</param>
     public void Set(string? cause)
     {
         if (cause == _cause && (cause is null || Lapse is null))

@@ -147,7 +147,7 @@ internal static class SymptomChecks
                 break;
             case SymptomKind.KubernetesDuty:
                 found.Warn(Topics.Kubernetes, node, $"{symptom.Detail.TrimEnd('.')}.",
-                    "Correct what is named; it tries again by itself. If a right is missing, Reference/kubernetes.md lists those that its "
+                    "Correct what is named; it tries again by itself. If a right is missing, Manual/kubernetes.md lists those that its "
                     + "account needs in Kubernetes, and its token in Praetor.");
                 break;
             case SymptomKind.KubernetesService:

@@ -151,7 +151,8 @@ export const page = {
         <input type="search" aria-label="Find keys" placeholder="Find keys below: words in any order" size="36" @input=${event => search(place, event.target.value, event.target.closest('.title').querySelector('[type=checkbox]').checked)}>
         <label><input type="checkbox" @change=${event => search(place, event.target.closest('.title').querySelector('[type=search]').value, event.target.checked)}>in values</label>
         <span class="gap"></span>${deletedButton()}
-        <a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
+        <a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a>
+        <button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
       ${content(place, index)}
       ${level.failure?.status === 403 ? byName(folder) : ''}`;
   },
