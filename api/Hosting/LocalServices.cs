@@ -6,6 +6,7 @@ using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Move.Rehearsal;
 using Praetor.Core;
 using Praetor.Core.Codec;
+using Praetor.Core.Doctor;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
@@ -44,6 +45,7 @@ internal sealed class LocalServices : IAsyncDisposable
             LanMembers = () => datacenter.Pools.LanMembers.Count,
             Meter = context.Meter,
             Failures = context.Duties.Receiver,
+            Restoring = context.Duties.State(DutyChecks.StoredServices, patience: TimeSpan.Zero),
             BootId = HostIdentity.BootId(),
         };
         Agent = new LocalAgent(IdentityOf(_config), parts);

@@ -50,7 +50,13 @@ internal sealed class MeshAuthority : IDisposable
             Expiry = config.Telemetry.WatchesCertificates ? config.Telemetry.Expiry : null,
         };
         if (config.IsPrimary)
-            _vaultDuty = new VaultDuty(server, _vault, Control, context.Time, context.LogOf("agent.server.connect"));
+        {
+            _vaultDuty = new VaultDuty(server, _vault, Control, context.Time, context.LogOf("agent.server.connect"))
+            {
+                Usable = context.Duties.State("Vault token"),
+            };
+        }
+
         if (config.Mesh.ConnectEnabled && config.Telemetry.WatchesCertificates)
             _duty.Observe(context.Meter, config.Datacenter);
     }

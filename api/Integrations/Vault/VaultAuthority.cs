@@ -89,8 +89,10 @@ internal sealed class VaultAuthority(
     /// <summary>Begins to renew the token of the settings, if they have one. A login waits until this server needs Vault.</summary>
     public async Task KeepTokenAsync(AuthoritySettings settings, CancellationToken cancellation)
     {
+        // Also without a token, a session proves that this server can read the files for TLS.
+        VaultSession session = SessionOf(settings);
         if (settings.Token.Length > 0)
-            await SessionOf(settings).TokenAsync(cancellation).ConfigureAwait(false);
+            await session.TokenAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>True if Vault signs with the certificate that the authority publishes.</summary>

@@ -23,6 +23,9 @@ public static class DutyChecks
     /// <summary>The agent token may not write the node.</summary>
     public const string NodeRights = "node rights";
 
+    /// <summary>The start has left out a service whose file is unreadable.</summary>
+    public const string StoredServices = "stored services";
+
     private const string Separator = ": ";
 
     /// <summary>Returns the symptom of a duty. Release 0.5.0 shows its whole detail as the name.</summary>
@@ -57,6 +60,8 @@ public static class DutyChecks
             "Give the watch a `token` with the rights that watches.md lists. Without one it uses acl.tokens.default."),
         NodeRights => ("The agent token may not write the agent's node, so its metadata and its coordinate are not updated.",
             "Give the agent a token with node:write on its name (`praetor acl set-agent-token agent TOKEN`)."),
+        StoredServices => ("A service that was registered at the agent is missing since its start, because its file is unreadable.",
+            "Register the service again, with its checks. If nobody needs it, delete the file and restart the agent."),
         _ => ($"The background task {GoQuote.Quote(duty)} keeps failing.",
             "Mend the cause; findings.md says what each task needs. If nothing outside of Praetor is at fault, report it as a bug."),
     };

@@ -34,6 +34,9 @@ public sealed record AgentParts(ICatalogAccess Catalog, IAgentStore Store, Check
     /// <summary>Takes the failures of duties in place of the process. Optional.</summary>
     public Action<DutyFailure>? Failures { get; init; }
 
+    /// <summary>Fails while a service of the last run is missing, because its file is unreadable. Optional.</summary>
+    public DutyState? Restoring { get; init; }
+
     /// <summary>Changes with each boot of the host. Without it, a reboot looks like a restart of the agent.</summary>
     public string? BootId { get; init; }
 }

@@ -21,7 +21,7 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
     private bool _isLoading;
 
     /// <summary>What is kept on disk. Results may be put there at any time.</summary>
-    public RegistrationFiles Files { get; } = new(parts.Store, parts.Logger);
+    public RegistrationFiles Files { get; } = new(parts.Store, parts.Logger, parts.Restoring);
 
     /// <summary>The best status that the agent token may write for each check.</summary>
     public StatusCeilings Ceilings => field ??= new(Files);
@@ -37,15 +37,16 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
     {
         state.Node = options.NodeRecord(definitions.NodeMeta);
         _isLoading = true;
-        // A file that defines a check of the same id removes the stored one.
-        List<StoredCheck> storedChecks = [.. Files.Checks()];
+        // A file that defines a service or check of the same id removes the stored one.
+        List<StoredService> storedServices = Files.Services();
+        List<StoredCheck> storedChecks = Files.Checks(storedServices);
         List<StoredCheckState> results = Files.Results();
         Ports.TakeFrom(results);
         Sidecars.TakeFrom(results, definitions);
         if (await PutDefinitionsAsync(definitions, freshTags: false, [], []).ConfigureAwait(false) is { } refusal)
             return refusal;
         Sidecars.EndLoading();
-        foreach (StoredService stored in Files.Services())
+        foreach (StoredService stored in storedServices)
         {
             var service = new LocalService { Record = stored.Record with { Node = options.NodeName }, Token = stored.Token };
             if (state.Snapshot.Services.ContainsKey(stored.Record.Id))

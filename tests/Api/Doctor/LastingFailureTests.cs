@@ -104,6 +104,27 @@ public sealed class LastingFailureTests : IAsyncLifetime
         await _cluster.UntilAsync(0, Well, asked: "c2");
     }
 
+    [Fact]
+    public async Task A_service_whose_file_a_start_cannot_read_is_a_finding_until_it_is_registered_again()
+    {
+        await RegisterAsync();
+        await _cluster["c2"].StopAsync();
+        string file = Assert.Single(Directory.GetFiles(_cluster.PathOf("c2/services")));
+        await File.WriteAllTextAsync(file, "{");
+        await File.WriteAllTextAsync($"{file}~", "a stray file");
+        await _cluster.StartAsync("c2");
+
+        await _cluster.UntilAsync(1, @"WARNING duties: c2\s+A service that was registered at the agent is missing");
+        await _cluster.UntilAsync(1, Path.GetFileName(file), asked: "c2");
+
+        await RegisterAsync();
+        await _cluster.UntilAsync(0, Well);
+
+        Task RegisterAsync() => _cluster["c2"].UntilAsync(
+            async () => (await _cluster["c2"].RunAsync("services", "register", "-name=web", $"-token={_cluster.Root}")).Code == 0,
+            "web is registered");
+    }
+
     private static string Watch(string members) => $"watches = [{{ {members} }}]";
 
     private static int PortOf(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;

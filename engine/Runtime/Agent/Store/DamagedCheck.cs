@@ -19,9 +19,9 @@ internal static class DamagedCheck
     /// <param name="services">The stored services.</param>
     public static StoredCheck? For(StoredDocument file, List<StoredService> services)
     {
-        string name = Path.GetFileName(file.Place);
-        if (name.Length != FileAgentStore.NameOf("").Length)
+        if (!FileAgentStore.IsOfAnId(file.Place))
             return null;
+        string name = Path.GetFileName(file.Place);
         (string storedId, string storedService) = ReadIds(file.Json);
         foreach (StoredService service in services)
         {

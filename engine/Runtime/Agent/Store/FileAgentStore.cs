@@ -192,8 +192,8 @@ public sealed class FileAgentStore : IAgentStore
             || (failure is IOException && kind == AgentFileKind.CheckState))
         {
             AgentLog.FileUnreadable(_logger, file.FullName, GoQuote.Quote(failure.Message));
-            // A check must not vanish: its reader treats an empty document as damaged.
-            return kind == AgentFileKind.Check && failure is not FileNotFoundException ? [] : null;
+            // A service or check must not vanish in silence: its reader treats an empty document as damaged.
+            return kind != AgentFileKind.CheckState && failure is not FileNotFoundException ? [] : null;
         }
     }
 
@@ -223,6 +223,9 @@ public sealed class FileAgentStore : IAgentStore
     public static string NameOf(string id) => id.Length == 0
         ? "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
+
+    /// <summary>False for a stray file, such as the copy that an editor has left.</summary>
+    public static bool IsOfAnId(string path) => Path.GetFileName(path).Length == NameOf("").Length;
 
     private string PathOf(AgentFileKind kind, string id) => Path.Combine(FolderOf(_directory, kind), NameOf(id));
 

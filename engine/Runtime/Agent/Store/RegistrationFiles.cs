@@ -1,21 +1,34 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Agent.Checks;
 
 namespace Praetor.Runtime.Agent.Store;
 
 /// <summary>Registrations on disk. Only those that came over HTTP are kept: a configuration file is the only home of what it defines (http-agent 2.9).</summary>
-internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
+/// <param name="store">The disk.</param>
+/// <param name="logger">Log.</param>
+/// <param name="restoring">Fails while the file of a service is unreadable. Optional.</param>
+internal sealed class RegistrationFiles(IAgentStore store, ILogger logger, DutyState? restoring)
 {
+    /// <summary>Paths of the unreadable files of services, until their services are registered again.</summary>
+    private readonly List<string> _unreadable = [];
+
     /// <summary>Services of the last run, without those that cannot be read.</summary>
-    public IEnumerable<StoredService> Services() => Load(AgentFileKind.Service, AgentFiles.DecodeService);
+    public List<StoredService> Services()
+    {
+        List<StoredDocument> damaged = [];
+        List<StoredService> services = Load(AgentFileKind.Service, AgentFiles.DecodeService, damaged);
+        _unreadable.AddRange(damaged.Select(static file => file.Place).Where(FileAgentStore.IsOfAnId));
+        TellUnreadable();
+        return services;
+    }
 
     /// <summary>Checks of the last run, with a <see cref="DamagedCheck"/> for each that cannot be read.</summary>
-    public IEnumerable<StoredCheck> Checks()
+    public List<StoredCheck> Checks(List<StoredService> services)
     {
         List<StoredDocument> damaged = [];
         List<StoredCheck> checks = Load(AgentFileKind.Check, AgentFiles.DecodeCheck, damaged);
-        List<StoredService> services = damaged.Count > 0 ? [.. Services()] : [];
         return [.. checks, .. damaged.Select(file => DamagedCheck.For(file, services)).OfType<StoredCheck>()];
     }
 
@@ -51,6 +64,8 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
             store.Put(AgentFileKind.Service, service.Record.Id, AgentFiles.Encode(stored));
         else
             RemoveService(service.Record.Id);
+        if (_unreadable.RemoveAll(path => Path.GetFileName(path) == FileAgentStore.NameOf(service.Record.Id)) > 0)
+            TellUnreadable();
     }
 
     /// <summary>Queues a check's file. It has no address of a proxy, because the proxy may be another one after a restart.</summary>
@@ -85,6 +100,8 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
             return AgentRefusal.Failed($"failed writing to disk: {failure.Message}");
         }
     }
+
+    private void TellUnreadable() => restoring?.Set(_unreadable.Count > 0 ? string.Join(", ", _unreadable) : null);
 
     private List<T> Load<T>(AgentFileKind kind, Func<byte[], T> decode, List<StoredDocument>? damaged = null)
     {

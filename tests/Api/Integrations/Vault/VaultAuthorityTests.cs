@@ -195,6 +195,24 @@ public sealed class VaultAuthorityTests
     }
 
     [Fact]
+    public async Task Settings_that_a_server_cannot_use_are_a_failing_duty_until_it_can()
+    {
+        await using VaultMesh mesh = await VaultMesh.StartAsync();
+        string file = mesh.Write("ca.pem", "");
+        await mesh.ConfigureAsync($"{VaultMesh.RootToken},\"CAFile\":\"{file}\"");
+        File.Delete(file);
+        mesh.Restart();
+        VaultDuty duty = mesh.Duty();
+
+        await duty.LookAsync(CancellationToken.None);
+        Assert.True(duty.Usable.IsFailing);
+
+        mesh.Write("ca.pem", "");
+        await duty.LookAsync(CancellationToken.None);
+        Assert.False(duty.Usable.IsFailing);
+    }
+
+    [Fact]
     public async Task An_engine_that_may_not_be_unmounted_is_a_warning()
     {
         await using VaultMesh mesh = await VaultMesh.StartAsync();

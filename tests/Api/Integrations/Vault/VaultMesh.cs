@@ -56,7 +56,7 @@ internal sealed class VaultMesh : IAsyncDisposable
     }
 
     /// <summary>A duty of the current provider.</summary>
-    public VaultDuty Duty() => new(Server.Server, _provider!, Authority.Control, Time, Log);
+    public VaultDuty Duty() => new(Server.Server, _provider!, Authority.Control, Time, Log) { Usable = new("Vault token") };
 
     /// <summary>A path in the test's directory, whose folders exist.</summary>
     public string PathOf(string name)
