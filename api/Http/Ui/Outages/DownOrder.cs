@@ -36,7 +36,19 @@ internal static class DownOrder
             chains.Add(chain);
         }
 
-        return [.. chains.OrderByDescending(static chain => (chain.Count, chain[0].Dependents.Count)).SelectMany(static chain => chain)];
+        // A gone service that has taken no other with it may be an upstream that nobody uses.
+        return [.. chains.OrderByDescending(static chain => (chain.Count, chain[0].Since is not null, chain[0].Dependents.Count))
+            .SelectMany(static chain => chain)];
+    }
+
+    /// <summary>Returns the first of a service's failures in its latest outage. An instance that died long ago does not date it.</summary>
+    /// <param name="failures">At least one.</param>
+    /// <param name="momentOf">Returns the time of a failure in milliseconds, and its index.</param>
+    public static T FirstOfLatest<T>(IEnumerable<T> failures, Func<T, (long Since, long Index)> momentOf)
+    {
+        var dated = failures.Select(failure => (Failure: failure, Moment: momentOf(failure))).ToList();
+        long latest = dated.Max(static each => each.Moment.Since);
+        return dated.Where(each => latest - each.Moment.Since <= GapMs).MinBy(static each => each.Moment).Failure;
     }
 
     /// <summary>Begins with the latest outage, and within each with its first failure. So an old failure does not lead.</summary>

@@ -36,13 +36,13 @@ internal sealed class LostNodes(CatalogTables catalog, Failures failures, Lazy<M
     private static Cause Of(string text, List<NodeFailure> nodes) => new(text, nodes) { Services = [.. BlamedOn(nodes)] };
 
     /// <summary>Returns the groups of which so many nodes are down that they could stand out.</summary>
-    private IEnumerable<MetaGroup> MostlyDown(IEnumerable<NodeFailure> nodes) =>
-        nodes.SelectMany(node => groups.Value.OfNode(node.Node)).CountBy(static group => group)
+    private IEnumerable<MetaGroup> MostlyDown() =>
+        _down.Values.SelectMany(node => groups.Value.OfNode(node.Node)).CountBy(static group => group)
             .Where(pair => Coincidence.CanStandOut(new Sample(pair.Value, pair.Key.Nodes.Count), All)).Select(static pair => pair.Key);
 
     private List<MetaGroup> StandingOut() =>
         new Suspects(Coincidence.OfLostNodes, _down.Keys.ToHashSet(StringComparer.Ordinal), All.Size, groups.Value.Tried)
-            .Choose(MostlyDown(_down.Values).Select(static group => new Suspect<MetaGroup>(group, group.Nodes)))
+            .Choose(MostlyDown().Select(static group => new Suspect<MetaGroup>(group, group.Nodes)))
             .ConvertAll(static each => each.Label);
 
     /// <summary>Returns null if the group is too small, or lacks a control.</summary>
@@ -73,10 +73,9 @@ internal sealed class LostNodes(CatalogTables catalog, Failures failures, Lazy<M
             .Any(pair => GainOf(new Sample(pair.Key.LostNodes, pair.Key.LostNodes + pair.Key.Running.Size)) > ofGroup);
     }
 
-    /// <summary>That there is no pattern is a claim, too. A group that has only failed to stand out refutes it.</summary>
+    /// <summary>Only counts them. They may still have something in common that is too weak to stand out.</summary>
     private IEnumerable<Cause> Alike(List<NodeFailure> nodes) =>
         from same in nodes.GroupBy(static node => (node.Check.Name, node.Pattern.Specific ?? node.Pattern.General))
         where same.Count() >= LeastAlike
-        let pattern = MostlyDown(same).Any() ? "" : ", in no pattern of their meta"
-        select Of($"{Number(same.Count())} of {Number(All.Size)} nodes are down{pattern}", [.. same]);
+        select Of($"{Number(same.Count())} of {Number(All.Size)} nodes are down", [.. same]);
 }

@@ -118,7 +118,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
             .SelectMany(peer => new Failures(root.OfPeer(peer).Catalog, roomBytes: 0).Services.Select(service => (service, peer)));
         ILookup<Harm, (HurtService Service, string Peer)> byHarm = _local.Services.Select(static service => (Service: service, Peer: ""))
             .Concat(imported).ToLookup(static each => each.Service.Harm);
-        var down = new DownServices(root, mesh, changes, [.. _local.Services.Where(static each => each.Harm == Harm.Down)], naming);
+        var down = new DownServices(root, mesh, changes, _local, naming);
         int RankOf((HurtService Service, string Peer) each) => each.Peer.Length > 0 ? 0 : down.RankOf(each.Service.Name);
         int DependentsOf((HurtService Service, string Peer) each) =>
             each.Peer.Length > 0 ? 0 : down.Callers[each.Service.Name].Union(naming[each.Service.Name]).Count();
@@ -132,7 +132,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
         json.Name("services"u8);
         json.ObjectList(listed, each =>
         {
-            WriteService(json, each.Service, each.Peer);
+            WriteService(json, each.Service, each.Peer, down.CheckOf(each.Service));
             json.Member("dependents"u8, DependentsOf(each));
             WriteRank(json, RankOf(each), each.Peer.Length > 0 ? [] : down.Callers[each.Service.Name]);
         });
@@ -149,7 +149,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
     }
 
     /// <summary>The names are those of the topic <c>services</c>.</summary>
-    private void WriteService(GoJsonWriter json, HurtService service, string peer)
+    private void WriteService(GoJsonWriter json, HurtService service, string peer, CheckRecord why)
     {
         ServiceVariant first = service.Variants[0];
         string?[] flags =
@@ -166,8 +166,8 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
         json.Member("critical"u8, service.Critical);
         json.Member("maintenance"u8, service.Maintenance);
         WriteNames(json, "flags", flags.OfType<string>());
-        json.Member("since"u8, InstanceStatus.SinceOf(service.Worst, changes));
-        json.Member("why"u8, InstanceStatus.WhyOf(service.Worst, []));
+        json.Member("since"u8, InstanceStatus.SinceOf(why, changes));
+        json.Member("why"u8, InstanceStatus.WhyOf(why, []));
     }
 
     /// <summary>Writes the deciding check of nodes that no listed cause has. The names are those of the topic <c>failing</c>.</summary>

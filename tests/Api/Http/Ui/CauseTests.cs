@@ -15,7 +15,7 @@ public sealed class CauseTests
     [InlineData(70, 20, "10 of 10 nodes with rack=r7 are down", "10 of 10 nodes with rack=r8 are down")]
     [InlineData(60, 31, "10 of 10 nodes with rack=r6 are down", "10 of 10 nodes with rack=r7 are down",
         "10 of 10 nodes with rack=r8 are down")]
-    [InlineData(0, 200, "200 of 200 nodes are down, in no pattern of their meta")]
+    [InlineData(0, 200, "200 of 200 nodes are down")]
     [InlineData(8, 4)]
     public async Task Nodes_are_grouped_by_the_widest_meta_that_has_failed(int first, int count, params string[] expected)
     {

@@ -31,8 +31,6 @@ internal sealed partial class CauseJudge(DrawnOutage outage)
             return OfHost(_hosts[node.Groups[1].Value]);
         if (cause.Text.EndsWith(" fail alike", StringComparison.Ordinal))
             return OfAlike(cause);
-        if (cause.Text.EndsWith(" nodes are down, in no pattern of their meta", StringComparison.Ordinal))
-            return Most(cause, DownBy)?.Kind == DrawnOutage.LostPlace ? CauseWorth.False : CauseWorth.True;
         bool onlyCounts = cause.Text.EndsWith(" nodes are down", StringComparison.Ordinal);
         return onlyCounts && cause.Members.All(member => DownBy(member) is not null) ? CauseWorth.True : CauseWorth.False;
     }

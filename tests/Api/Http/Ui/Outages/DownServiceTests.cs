@@ -23,6 +23,41 @@ public sealed class DownServiceTests
         Assert.Equal(expected, string.Join(' ', DownOrder.Of(down).Select(static each => each.Name)));
     }
 
+    [Theory]
+    [InlineData("1 62 61", 61)]
+    [InlineData("3 1 2", 1)]
+    [InlineData("1 70", 70)]
+    public void A_service_is_dated_by_its_first_failure_in_the_latest_outage(string minutes, long expected)
+    {
+        IEnumerable<long> failures = minutes.Split(' ').Select(static minute => long.Parse(minute, provider: null));
+
+        Assert.Equal(expected, DownOrder.FirstOfLatest(failures, static minute => (60_000 * minute, 0)));
+    }
+
+    [Fact]
+    public async Task A_down_service_shows_the_check_that_failed_first_and_not_that_of_its_first_node()
+    {
+        await using Fleet fleet = await Fleet.StartAsync(2);
+        fleet.Add(1, "db", "disk full");
+        await fleet.RootAsync();
+        fleet.Add(0, "db", "too many connections");
+
+        JsonElement database = (await fleet.OverviewAsync()).GetProperty("services")[0];
+
+        Assert.Contains("disk full", database.GetProperty("why").GetString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("cron", 2)]
+    [InlineData("web", 1)]
+    public async Task A_gone_service_leads_only_if_a_caller_is_down(string failing, int rank)
+    {
+        await using Fleet fleet = await StartCallerAsync();
+        fleet.Add(0, failing, "refused");
+
+        Assert.Equal(rank, (await fleet.OverviewAsync()).GetProperty("gone")[0].GetProperty("rank").GetInt32());
+    }
+
     [Fact]
     public async Task A_database_on_a_lost_node_leads_the_services_that_name_its_address()
     {
