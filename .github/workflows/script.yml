@@ -23,7 +23,7 @@ jobs:
     timeout-minutes: 240
     container:
       # Debian 12, with git and npm. The tests make namespaces and mounts, leave orphans for init, and use Chromium and ::1.
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size 2g --sysctl net.ipv6.conf.all.disable_ipv6=0
     steps:
       - uses: actions/checkout@v6
