@@ -6,6 +6,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Jwt;
 using Praetor.Core.Codec;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -145,7 +146,7 @@ internal sealed partial class AwsRequest
     {
         try
         {
-            return Encoding.UTF8.GetString(Convert.FromBase64String(json.Member(name).Text()));
+            return Encoding.UTF8.GetString(GoBase64.DecodeText(json.Member(name).Text()));
         }
         catch (FormatException)
         {

@@ -26,9 +26,6 @@ internal static unsafe partial class OpenSsl
     private static ReadOnlySpan<byte> Refusal => "Error: Praetor needs OpenSSL for this, and cannot load libssl.so.3 or libssl.so.1.1.\n"u8
         + "Install libssl3 (Debian, Ubuntu) or openssl-libs (RHEL, Fedora), or name its directory in LD_LIBRARY_PATH.\n"u8;
 
-    /// <summary>.NET 10.0.15 looks for OpenSSL 4, and 10.0.12 does not.</summary>
-    private static bool RuntimeKnowsVersion4 => Environment.Version >= new Version(10, 0, 15);
-
     /// <summary>Call it once, at the start of the process.</summary>
     public static void Guard(string[] words, CliOutput error)
     {
@@ -59,16 +56,14 @@ internal static unsafe partial class OpenSsl
             : "/usr/lib/x86_64-linux-gnu/libssl.so.";
         return Has(ofDebian) || Has("/usr/lib64/libssl.so.");
 
-        static bool Has(string stem) => File.Exists(stem + "3") || File.Exists(stem + "1.1")
-            || (File.Exists(stem + "4") && RuntimeKnowsVersion4);
+        static bool Has(string stem) => File.Exists(stem + "3") || File.Exists(stem + "1.1") || File.Exists(stem + "4");
     }
 
     /// <summary>Tries the names that the runtime tries.</summary>
     private static bool CanBeLoaded()
     {
         return (Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE") is { } chosen && Loads(chosen))
-            || Loads("3") || Loads("1.1") || Loads("1.0.2") || Loads("1.0.0") || Loads("10")
-            || (RuntimeKnowsVersion4 && Loads("4"));
+            || Loads("3") || Loads("1.1") || Loads("4");
 
         static bool Loads(string version) => NativeLibrary.TryLoad("libssl.so." + version, out _);
     }

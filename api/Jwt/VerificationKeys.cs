@@ -5,6 +5,7 @@ using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Org.BouncyCastle.Math.EC.Rfc8032;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.Jwt;
 
@@ -83,7 +84,7 @@ internal sealed class VerificationKeys
         {
             if (!PemEncoding.TryFind(text, out PemFields pem))
                 return null;
-            byte[] der = Convert.FromBase64String(text[pem.Base64Data]);
+            byte[] der = GoBase64.DecodeText(text[pem.Base64Data]);
             if (text[pem.Label] != "CERTIFICATE")
                 return FromKey(PublicKey.CreateFromSubjectPublicKeyInfo(der, out _));
             using X509Certificate2 certificate = X509CertificateLoader.LoadCertificate(der);

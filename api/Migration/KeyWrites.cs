@@ -53,7 +53,7 @@ internal sealed class KeyWrites(ConsulClient target)
         JsonObject fields = change.Subject.Fields();
         ApiQuery query = new ApiQuery($"/v1/kv/{ApiQuery.EscapePath(change.Subject.Name)}")
             .With("flags", fields["Flags"]!.ToString()).With("cas", (change.Before?.ModifyIndex ?? 0).ToString(CultureInfo.InvariantCulture));
-        return target.PutAsync(query, Convert.FromBase64String(fields["Value"]?.ToString() ?? ""), cancellation);
+        return target.PutAsync(query, GoBase64.DecodeText(fields["Value"]?.ToString() ?? ""), cancellation);
     }
 
     private static void Write(GoJsonWriter json, Difference[] batch) => json.ObjectList(batch, change =>

@@ -2,9 +2,8 @@
 <linker>
   <assembly fullname="FASTER.core">
     <type fullname="FASTER.core.DataContractObjectSerializer`1">
-      <!-- The compiler writes a parameter of type T without a name. -->
-      <method signature="System.Void Serialize(&amp;)" body="remove" />
-      <method signature="System.Void Deserialize(&amp;)" body="remove" />
+      <method signature="System.Void Serialize(T&amp;)" body="remove" />
+      <method signature="System.Void Deserialize(T&amp;)" body="remove" />
     </type>
     <!-- It prints the method of an Action, for which the compiler would keep the metadata of every such method. -->
     <type fullname="FASTER.core.LightEpoch/EpochActionPair">
@@ -50,9 +49,12 @@
       <method signature="Grpc.Core.ServerServiceDefinition Build()" body="remove" />
     </type>
   </assembly>
-  <!-- HTTP checks accept gzip only, but the handler that unpacks it also refers to Brotli, whose code and dictionaries take 0.7 MB. -->
+  <!-- HTTP checks accept gzip only, but the handler that unpacks it also refers to the large libraries of Brotli and Zstandard. -->
   <assembly fullname="System.Net.Http">
     <type fullname="System.Net.Http.DecompressionHandler/BrotliDecompressedContent">
+      <method signature="System.IO.Stream GetDecompressedStream(System.IO.Stream)" body="remove" />
+    </type>
+    <type fullname="System.Net.Http.DecompressionHandler/ZstandardDecompressedContent">
       <method signature="System.IO.Stream GetDecompressedStream(System.IO.Stream)" body="remove" />
     </type>
   </assembly>

@@ -41,7 +41,7 @@ for part in "${parts[@]}"; do
 done
 for tool in dotnet python3; do command -v "$tool" >/dev/null || fail "The notices need $tool."; done
 # A native binary gets the fixes of the runtime only by a new build.
-oldest_runtime=${PRAETOR_OLDEST_RUNTIME:-10.0.12}
+oldest_runtime=${PRAETOR_OLDEST_RUNTIME:-11.0.0}
 sdk_runtime=$(dotnet msbuild "$top/api" -getProperty:BundledNETCoreAppPackageVersion)
 printf '%s\n' "$oldest_runtime" "$sdk_runtime" | sort -V -C ||
   fail "This SDK has .NET $sdk_runtime, and a release needs $oldest_runtime. Update it, or set PRAETOR_OLDEST_RUNTIME=$sdk_runtime."
@@ -81,9 +81,6 @@ make_binary() {
 
 # The binary needs the newest version of glibc that one of its symbols names.
 glibc_of() { readelf -V "${binary[$1]}" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1; }
-
-# Only a binary with a recent runtime can load OpenSSL 4.
-loads_openssl4() { grep -qaF libssl.so.4 "${binary[$1]}"; }
 
 # describe PLATFORM OUTPUT [OPTION...]: prints what Notices/notices.py says of linux-x64, linux-arm64, win-x64 or tool.
 describe() {
@@ -164,8 +161,7 @@ make_archive() {
 }
 
 make_deb() {
-  local root=$work/deb-$1 size openssl='libssl3 | libssl3t64'
-  if loads_openssl4 "$1"; then openssl+=' | libssl4'; fi
+  local root=$work/deb-$1 size
   lay_out "$1" "$root"
   install -D -m 0644 "$work/linux-$1/NOTICES.txt" "$root/usr/share/doc/praetor/copyright"
   install -D -m 0644 "$here/Linux/lintian-overrides" "$root/usr/share/lintian/overrides/praetor"
@@ -173,20 +169,18 @@ make_deb() {
   install -D -m 0755 -t "$root/DEBIAN" "$here"/Linux/{preinst,postinst,prerm,postrm}
   sed -i "/inserts user.sh here/r $here/Linux/user.sh" "$root/DEBIAN/postinst"
   echo /etc/consul.d/consul.hcl >"$root/DEBIAN/conffiles"
-  fill control | sed "s/@ARCHITECTURE@/${deb_name[$1]}/; s/@GLIBC@/$(glibc_of "$1")/; s/@SIZE@/$size/; s/@OPENSSL@/$openssl/" \
-    >"$root/DEBIAN/control"
+  fill control | sed "s/@ARCHITECTURE@/${deb_name[$1]}/; s/@GLIBC@/$(glibc_of "$1")/; s/@SIZE@/$size/" >"$root/DEBIAN/control"
   (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
   dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$folder/praetor_${version}_${deb_name[$1]}.deb" >/dev/null
 }
 
 make_rpm() {
-  local root=$work/rpm-$1 licence openssl='libssl.so.3()(64bit)'
-  if loads_openssl4 "$1"; then openssl="($openssl or libssl.so.4()(64bit))"; fi
+  local root=$work/rpm-$1 licence
   lay_out "$1" "$root"
   licence=$(describe "linux-$1" licence)
   rpmbuild --quiet -bb --target "${rpm_name[$1]}-linux" --define "_topdir $work/rpmbuild" --define "_dbpath $work/rpmbuild/db" \
     --define "_rpmdir $folder" --define "staged $root" --define "praetor_version $version" --define "glibc $(glibc_of "$1")" \
-    --define "scripts $here/Linux" --define "licence $licence" --define "openssl $openssl" "$here/Linux/praetor.spec" >/dev/null
+    --define "scripts $here/Linux" --define "licence $licence" "$here/Linux/praetor.spec" >/dev/null
 }
 
 make_image() {

@@ -23,7 +23,7 @@ internal readonly record struct UiFile(ReadOnlyMemory<byte> Content, bool IsComp
         if (!IsCompressed)
             return Content.ToArray();
         using var unpacked = new MemoryStream();
-        using (var content = new GZipStream(new MemoryStream(Content.ToArray()), CompressionMode.Decompress))
+        using (var content = new GZipStream(new ReadOnlyMemoryStream(Content), CompressionMode.Decompress))
             content.CopyTo(unpacked);
         return unpacked.ToArray();
     }

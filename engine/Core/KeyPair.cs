@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Json;
 
 namespace Praetor.Core;
 
@@ -75,7 +76,7 @@ public static class KeyPair
         for (ReadOnlySpan<char> rest = key; PemEncoding.TryFind(rest, out PemFields fields); rest = rest[fields.Location.End..])
         {
             if (rest[fields.Label] is "PRIVATE KEY"
-                && EdwardsCurveOf(Convert.FromBase64String(rest[fields.Base64Data].ToString())) is { } name)
+                && EdwardsCurveOf(GoBase64.DecodeText(rest[fields.Base64Data].ToString())) is { } name)
                 return $"{name} private keys are not supported: {WayOut}";
         }
 

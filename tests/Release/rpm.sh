@@ -18,8 +18,7 @@ rpm_in_root() { rpm --root "$PWD/root" --noplugins --nodeps "$@"; }
 # The same files, by the same spec, as an older version.
 build_older() {
   rpmbuild -bb --define "_topdir $PWD/rpmbuild" --define "_rpmdir $PWD" --define "staged $PWD/older" \
-    --define "praetor_version 0.0.1" --define "glibc 2.34" --define "licence MIT" --define "scripts $linux" \
-    --define "openssl libssl.so.3()(64bit)" "$1"
+    --define "praetor_version 0.0.1" --define "glibc 2.34" --define "licence MIT" --define "scripts $linux" "$1"
 }
 install_older() {
   mkdir older

@@ -53,7 +53,8 @@ public sealed class GatewayPackets(GossipPort port, IPEndPoint self, IPacketRece
         {
             using var sent = new MemoryStream();
             await ExchangeCodec.WriteAsync(sent, port.Cipher, SealKind.Request, ExchangeContent.Bytes, request, isSecret, cancellation).ConfigureAwait(false);
-            using var answer = new MemoryStream((await calls.CallAsync(server, ServerMethod.WanExchange, Envelope(sent.ToArray()), timeout, cancellation).ConfigureAwait(false)).ToArray());
+            using var answer = new ReadOnlyMemoryStream(await calls
+                .CallAsync(server, ServerMethod.WanExchange, Envelope(sent.ToArray()), timeout, cancellation).ConfigureAwait(false));
             return await port.ReadAnswerAsync(answer, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is ServerCallException or ServerErrorException or ExchangeRefusedException or IOException)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Praetor.Core.Json;
 using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Gossip;
@@ -75,15 +76,14 @@ public sealed class KeyRing : IKeyRing
     /// <summary>Decodes a configured key. Returns null and the reason if it is invalid.</summary>
     public static byte[]? TryParse(string base64, out string? refusal)
     {
-        byte[] key = new byte[(base64.Length / 4 * 3) + 3];
-        if (!Convert.TryFromBase64String(base64, key, out int size))
+        if (GoBase64.TryDecodeText(base64) is not { } key)
         {
             refusal = "illegal base64 data";
             return null;
         }
 
-        refusal = size is 16 or 24 or 32 ? null : BadSize;
-        return refusal is null ? key[..size] : null;
+        refusal = key.Length is 16 or 24 or 32 ? null : BadSize;
+        return refusal is null ? key : null;
     }
 
     /// <summary>

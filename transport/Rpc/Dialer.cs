@@ -9,6 +9,7 @@ using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Transport.Rpc;
 

@@ -5,6 +5,7 @@ using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Tls;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Transport.Rpc;
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
+using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
 using static Praetor.Api.Grpc.Xds.Messages;
@@ -33,7 +34,7 @@ internal static class JwtKeys
     {
         try
         {
-            byte[] bytes = Convert.FromBase64String(base64);
+            byte[] bytes = GoBase64.DecodeText(base64);
             using var json = JsonDocument.Parse(bytes);
             return json.RootElement.Field("keys") is { ValueKind: JsonValueKind.Array } keys && keys.Elements().Any(IsUsable)
                 ? Encoding.UTF8.GetString(bytes)

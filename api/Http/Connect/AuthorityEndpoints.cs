@@ -122,7 +122,7 @@ internal static class AuthorityEndpoints
     {
         if (!PemEncoding.TryFind(pem, out PemFields fields) || !pem[fields.Label].EndsWith("CERTIFICATE REQUEST", StringComparison.Ordinal))
             return null;
-        return Convert.FromBase64String(pem[fields.Base64Data]);
+        return GoBase64.DecodeText(pem[fields.Base64Data]);
     }
 
     /// <summary>The body of a change.</summary>

@@ -6,6 +6,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Api.Http.Connections;
 

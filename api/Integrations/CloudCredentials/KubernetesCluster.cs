@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
 using Praetor.Core;
+using Praetor.Core.Json;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Integrations.CloudCredentials;
@@ -76,7 +77,7 @@ internal sealed class KubernetesCluster
 
         // Each may stand in the file itself, or name another one.
         async Task<string?> DataAsync(Entry of, string name) => Text(of.Node, $"{name}-data") is { } data
-            ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
+            ? Encoding.UTF8.GetString(GoBase64.DecodeText(data))
             : await ReadAsync(of, name).ConfigureAwait(false);
 
         async Task<string?> ReadAsync(Entry of, string name) => Text(of.Node, name) is { } path

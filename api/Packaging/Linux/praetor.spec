@@ -18,7 +18,7 @@ Group: System Environment/Daemons
 Packager: The Praetor authors <praetor@maintainers.invalid>
 # OpenSSL is loaded at run time, where rpm's search for dependencies does not see it.
 AutoReqProv: no
-Requires: libc.so.6(GLIBC_%{glibc})(64bit), %{openssl}, /bin/kill
+Requires: libc.so.6(GLIBC_%{glibc})(64bit), (libssl.so.3()(64bit) or libssl.so.4()(64bit)), /bin/kill
 Requires(pre,posttrans): /usr/sbin/groupadd, /usr/sbin/useradd, /usr/bin/stat
 Recommends: ca-certificates
 Conflicts: consul, consul-enterprise

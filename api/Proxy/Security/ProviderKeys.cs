@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Jwt;
 using Praetor.Core.Background;
+using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Runtime.Outbound;
 
@@ -25,7 +26,9 @@ internal static class ProviderKeys
             if (provider.JsonWebKeySet?.Remote is { } remote)
                 return VerificationKeys.FromKeySet(await FetchAsync(remote, time).ConfigureAwait(false));
             LocalJwtKeySet? local = provider.JsonWebKeySet?.Local;
-            using var document = JsonDocument.Parse(local is { Filename.Length: > 0 } ? Encoding.UTF8.GetBytes(KeyFiles.Read(local.Filename)) : Convert.FromBase64String(local?.Jwks ?? ""));
+            using var document = JsonDocument.Parse(local is { Filename.Length: > 0 }
+                ? Encoding.UTF8.GetBytes(KeyFiles.Read(local.Filename))
+                : GoBase64.DecodeText(local?.Jwks ?? ""));
             return VerificationKeys.FromKeySet(document.RootElement);
         }
         catch (Exception error) when (error is AuthRefusedException or JsonException or FormatException or OperationCanceledException
@@ -44,7 +47,7 @@ internal static class ProviderKeys
             null => null,
             { Filename.Length: > 0 } given => KeyFiles.Read(given.Filename),
             { EnvironmentVariable.Length: > 0 } given => Environment.GetEnvironmentVariable(given.EnvironmentVariable) ?? "",
-            var given => given.InlineString + Encoding.UTF8.GetString(Convert.FromBase64String(given.InlineBytes)),
+            var given => given.InlineString + Encoding.UTF8.GetString(GoBase64.DecodeText(given.InlineBytes)),
         };
         TimeSpan limit = remote.RequestTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remote.RequestTimeoutMs) : ProxyLimits.Connect;
         using var late = time.Deadline(limit);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
+using System.Text;
 
 namespace Praetor.Core.Json;
 
@@ -18,6 +19,24 @@ public static class GoBase64
         if (plain && Base64.DecodeFromUtf8(text, decoded, out _, out var length) == OperationStatus.Done)
             return decoded.AsSpan(0, length).ToArray();
         return decoded.AsSpan(0, DecodeDigits(text, decoded)).ToArray();
+    }
+
+    /// <summary>Decodes text that may have white space anywhere. Like Go, it ignores the spare bits of the last digit.</summary>
+    /// <exception cref="FormatException">It is not base64.</exception>
+    public static byte[] DecodeText(string text) => TryDecodeText(text) ?? throw new FormatException("illegal base64 data");
+
+    /// <summary>The same as <see cref="DecodeText"/>, but returns null if it is not base64.</summary>
+    public static byte[]? TryDecodeText(string text)
+    {
+        string digits = text.Replace(" ", "", StringComparison.Ordinal).Replace("\t", "", StringComparison.Ordinal);
+        try
+        {
+            return Decode(Encoding.UTF8.GetBytes(digits));
+        }
+        catch (GoJsonException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Digit by digit: the rare way, for text with line breaks and to find where broken text breaks.</summary>

@@ -13,8 +13,7 @@ public class GeneratorTests
 {
     private const string Stores = "[Mapping] private static partial void Write(FieldWriter to, Item item);";
 
-    /// <summary>This package of the compiler is older than the SDK's, and has C# 14 only as a preview.</summary>
-    private static readonly CSharpParseOptions s_language = new(LanguageVersion.Preview);
+    private static readonly CSharpParseOptions s_language = new(LanguageVersion.Latest);
 
     private static readonly MetadataReference[] s_references =
     [

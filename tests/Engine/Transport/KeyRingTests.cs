@@ -63,6 +63,12 @@ public class KeyRingTests
         Assert.Equal(reason, refusal);
     }
 
+    [Theory]
+    [InlineData("AAAAAAAAAAAAAAAAAAAAAB==")]
+    [InlineData(" AAAAAAAAAAA\tAAAAAAAAAAA==\r\n")]
+    public void A_key_that_was_typed_by_hand_may_have_spare_bits_and_white_space(string text) =>
+        Assert.Equal(new byte[16], KeyRing.TryParse(text, out _));
+
     [Fact]
     public void A_configured_key_is_decoded()
     {

@@ -7,6 +7,7 @@ using Praetor.Core;
 using Praetor.Runtime.Mesh;
 using Praetor.Transport.Peering;
 using Praetor.Transport.Tls;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Tests.Transport;
 

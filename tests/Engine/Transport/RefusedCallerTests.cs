@@ -6,6 +6,7 @@ using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Rpc;
 using Praetor.Transport.Tls;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Tests.Transport;
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Doctor;
+using Praetor.Core.Json;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -29,7 +30,7 @@ internal sealed class Journal(WorkFolder folder, ClusterApi api)
         using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(stored).Body);
         JsonElement entry = json.RootElement[0];
         return (entry.Number("ModifyIndex"),
-            ChangeEntry.Of(Convert.FromBase64String(entry.Text("Value")), (ulong)entry.Number("Flags")));
+            ChangeEntry.Of(GoBase64.DecodeText(entry.Text("Value")), (ulong)entry.Number("Flags")));
     }
 
     /// <summary>Abandons the cluster's entry, if it is still at that index. Unlike one that has ended, it keeps its time.</summary>

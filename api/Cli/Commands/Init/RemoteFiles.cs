@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Background;
+using Praetor.Core.Json;
 using Praetor.Runtime.Processes;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -94,7 +95,7 @@ internal sealed class RemoteFiles(string ssh, TimeProvider time)
     [
         .. from line in lines
            where line.StartsWith(FileMark, StringComparison.Ordinal)
-           let parts = Array.ConvertAll(line[FileMark.Length..].Split(':', 2), Convert.FromBase64String)
+           let parts = Array.ConvertAll(line[FileMark.Length..].Split(':', 2), GoBase64.DecodeText)
            select new HostFile(Encoding.UTF8.GetString(parts[0]), Encoding.Latin1.GetString(parts[^1])),
     ];
 

@@ -49,7 +49,7 @@ internal sealed class KvImportCommand : ClientCommand
         int skipped = 0;
         foreach (var (key, flags, value) in entries)
         {
-            if (!TryDecode(value, out var bytes))
+            if (GoBase64.TryDecodeText(value) is not { } bytes)
                 throw new CliFailure($"Error base 64 decoding value for key {key}: illegal base64 data");
             var target = KvCommands.Join(_prefix.Get(call.Flags), key);
             var query = new ApiQuery(KvCommands.PathOf(target)).WithOptional("cas", createOnly ? "0" : null);
@@ -68,14 +68,6 @@ internal sealed class KvImportCommand : ClientCommand
         if (skipped > 0)
             io.Error.WriteLine($"Keys that exist were left as they are: {skipped} of {entries.Count}");
         return ExitCode.Success;
-    }
-
-    private static bool TryDecode(string text, out byte[] bytes)
-    {
-        bytes = new byte[text.Length];
-        var isGood = Convert.TryFromBase64String(text, bytes, out var length);
-        bytes = bytes[..length];
-        return isGood;
     }
 
     private static List<(string Key, ulong Flags, string Value)> Read(string data, CliCall call)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Proxy;
 using Praetor.Core;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.Grpc.Xds.Accepted;
 
@@ -63,7 +64,7 @@ internal static class ServedCertificates
         {
             if (rest[fields.Label] is not ("PRIVATE KEY" or "RSA PRIVATE KEY"))
                 continue;
-            byte[] bytes = Convert.FromBase64String(rest[fields.Base64Data].ToString());
+            byte[] bytes = GoBase64.DecodeText(rest[fields.Base64Data].ToString());
             AsnReader key = new AsnReader(bytes, AsnEncodingRules.BER).ReadSequence();
             if (rest[fields.Label] is "PRIVATE KEY")
             {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Core.Codec;
+using Praetor.Core.Json;
 
 namespace Praetor.Core.Mesh.Entries;
 
@@ -45,7 +46,7 @@ public sealed partial class LocalJwtKeySet : IDocument
     {
         try
         {
-            using var set = JsonDocument.Parse(Convert.FromBase64String(Jwks));
+            using var set = JsonDocument.Parse(GoBase64.DecodeText(Jwks));
             foreach (JsonElement key in set.RootElement.GetProperty("keys").EnumerateArray())
             {
                 if (key.TryGetProperty("kty", out JsonElement type) && type.ValueEquals("oct"))

@@ -10,6 +10,7 @@ using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
 using Praetor.Transport.Rpc;
 using Praetor.Transport.Tls;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Tests.Host.Enrollment;
 

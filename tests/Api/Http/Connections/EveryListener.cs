@@ -14,6 +14,7 @@ using Praetor.Tests.Transport;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 using HttpTimeouts = Praetor.Api.Config.HttpTimeouts;
+using TlsContext = Praetor.Transport.Tls.TlsContext;
 
 namespace Praetor.Tests.Http.Connections;
 
