@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -5,7 +6,6 @@ using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Org.BouncyCastle.Math.EC.Rfc8032;
-using Praetor.Core.Json;
 
 namespace Praetor.Api.Jwt;
 
@@ -84,7 +84,7 @@ internal sealed class VerificationKeys
         {
             if (!PemEncoding.TryFind(text, out PemFields pem))
                 return null;
-            byte[] der = GoBase64.DecodeText(text[pem.Base64Data]);
+            byte[] der = Base64.DecodeFromChars(text.AsSpan(pem.Base64Data));
             if (text[pem.Label] != "CERTIFICATE")
                 return FromKey(PublicKey.CreateFromSubjectPublicKeyInfo(der, out _));
             using X509Certificate2 certificate = X509CertificateLoader.LoadCertificate(der);

@@ -1,8 +1,8 @@
+using System.Buffers.Text;
 using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Praetor.Core.Json;
 
 namespace Praetor.Core;
 
@@ -76,7 +76,7 @@ public static class KeyPair
         for (ReadOnlySpan<char> rest = key; PemEncoding.TryFind(rest, out PemFields fields); rest = rest[fields.Location.End..])
         {
             if (rest[fields.Label] is "PRIVATE KEY"
-                && EdwardsCurveOf(GoBase64.DecodeText(rest[fields.Base64Data].ToString())) is { } name)
+                && EdwardsCurveOf(Base64.DecodeFromChars(rest[fields.Base64Data])) is { } name)
                 return $"{name} private keys are not supported: {WayOut}";
         }
 

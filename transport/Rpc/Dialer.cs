@@ -168,9 +168,12 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
                 ? throw new InvalidDataException(reason)
                 : new DialedConnection(plain, stream, input, welcome);
         }
-        catch
+        catch (Exception failure)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
+            // SslStream wraps the reason for which this side has refused a certificate, in words that say nothing.
+            if (CertificateFault.Behind(failure) is { } fault)
+                throw fault.ToException();
             throw;
         }
     }

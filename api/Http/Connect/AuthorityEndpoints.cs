@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Praetor.Api.Http.Pipeline;
@@ -122,7 +123,7 @@ internal static class AuthorityEndpoints
     {
         if (!PemEncoding.TryFind(pem, out PemFields fields) || !pem[fields.Label].EndsWith("CERTIFICATE REQUEST", StringComparison.Ordinal))
             return null;
-        return GoBase64.DecodeText(pem[fields.Base64Data]);
+        return Base64.DecodeFromChars(pem.AsSpan(fields.Base64Data));
     }
 
     /// <summary>The body of a change.</summary>

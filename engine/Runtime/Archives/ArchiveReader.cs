@@ -123,7 +123,7 @@ public static class ArchiveReader
     private static bool IsMalformed(Exception broken) => broken is InvalidDataException or EndOfStreamException or FormatException
         or OverflowException or InvalidOperationException or NotSupportedException or ArgumentException;
 
-    /// <summary>Tar reads extended headers into memory, whatever length they claim.</summary>
+    /// <summary>Tar reads extended headers into memory, and limits only the length of each.</summary>
     private static TarEntry? NextEntry(TarReader tar, PassingStream content)
     {
         content.Limit = content.Passed + MaxMetaBytes;

@@ -57,9 +57,16 @@ public sealed class HostileArchiveTests
     [Fact]
     public void A_second_state_cannot_hide_from_the_sums() => Assert.EndsWith("state.bin occurs twice in snapshot", Refusal(Tar([Files(Record(2, new { Key = "a" }))[1], .. Files()])));
 
-    [Fact]
-    public void A_huge_tar_header_is_not_read() =>
-        Assert.EndsWith("unexpected EOF", Refusal(Tar([new PaxTarEntry(TarEntryType.RegularFile, "x", [new("comment", new string('x', 2 << 20))]), .. Files()])));
+    /// <summary>The runtime has a limit of its own, just above ours.</summary>
+    [Theory]
+    [InlineData((1 << 20) - 200, "unexpected EOF")]
+    [InlineData(2 << 20, "greater than the expected length.")]
+    public void A_huge_tar_header_is_not_read(int bytes, string reason)
+    {
+        var huge = new PaxTarEntry(TarEntryType.RegularFile, "x", [new("comment", new string('x', bytes))]);
+
+        Assert.EndsWith(reason, Refusal(Tar([huge, .. Files()])));
+    }
 
     [Slow]
     [Fact]

@@ -237,6 +237,6 @@ public sealed class OfflineTrustTests
         var options = new SslServerAuthenticationOptions { ServerCertificateContext = context };
         // The client may be gone before the server has ended its part.
         await Record.ExceptionAsync(() => accepted.AuthenticateAsServerAsync(options, cancellation));
-        return (await Record.ExceptionAsync(() => dialing))?.Message;
+        return (await Record.ExceptionAsync(() => dialing))?.GetBaseException().Message;
     }
 }

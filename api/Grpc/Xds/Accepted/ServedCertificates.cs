@@ -1,9 +1,9 @@
+using System.Buffers.Text;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Proxy;
 using Praetor.Core;
-using Praetor.Core.Json;
 
 namespace Praetor.Api.Grpc.Xds.Accepted;
 
@@ -64,7 +64,7 @@ internal static class ServedCertificates
         {
             if (rest[fields.Label] is not ("PRIVATE KEY" or "RSA PRIVATE KEY"))
                 continue;
-            byte[] bytes = GoBase64.DecodeText(rest[fields.Base64Data].ToString());
+            byte[] bytes = Base64.DecodeFromChars(rest[fields.Base64Data]);
             AsnReader key = new AsnReader(bytes, AsnEncodingRules.BER).ReadSequence();
             if (rest[fields.Label] is "PRIVATE KEY")
             {
