@@ -147,7 +147,7 @@ public sealed class TlsContext
         CipherSuitesPolicy = material.CipherSuites,
         CertificateChainPolicy = OfflineTrust.Policy([]),
         AllowRenegotiation = false,
-#pragma warning disable CA5359 // The listener refuses the caller. SslStream would close the connection without a word.
+#pragma warning disable CA5359 // The listener refuses the caller. The alert of SslStream would not name the cause.
         RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
         {
             judge(certificate, chain);

@@ -37,7 +37,7 @@ internal static class DownOrder
         }
 
         // A gone service that has taken no other with it may be an upstream that nobody uses.
-        return [.. chains.OrderByDescending(static chain => (chain.Count, chain[0].Since is not null, chain[0].Dependents.Count))
+        return [.. chains.OrderByDescending(static chain => (chain.Count, chain is not [{ Since: null }], chain[0].Dependents.Count))
             .SelectMany(static chain => chain)];
     }
 
