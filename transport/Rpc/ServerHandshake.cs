@@ -130,7 +130,10 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)
         {
-            throw new RpcDropException(RpcDrop.TlsFailed, failure.GetBaseException().Message);
+            // The alert of an agent that refuses a certificate says only "internal error".
+            throw new RpcDropException(RpcDrop.TlsFailed, CertificateFault.AlertIn(failure) is { } alert
+                ? $"{alert}. The caller may not trust this server's certificate; its log says why"
+                : failure.GetBaseException().Message);
         }
 
         Output = _secured;

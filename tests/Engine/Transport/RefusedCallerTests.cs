@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Core.Ports;
+using Praetor.Tests.Support;
 using Praetor.Transport.Rpc;
 using Praetor.Transport.Tls;
 using TlsContext = Praetor.Transport.Tls.TlsContext;
@@ -16,6 +17,7 @@ public sealed class RefusedCallerTests : IDisposable
     private static readonly NodeIdentity s_client = new("id-2", "c1", "dc1", IsServer: false);
 
     private readonly TlsFiles _files = new();
+    private readonly RecordedLog _log = new();
     private readonly TaskCompletionSource<RefusedCaller> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public void Dispose() => _files.Dispose();
@@ -48,6 +50,18 @@ public sealed class RefusedCallerTests : IDisposable
         await FailAsync(server, s_client, TlsContext.Load(settings));
 
         Assert.Equal(RefusalCause.CertificateDates, (await _refused.Task).Cause);
+    }
+
+    [Fact]
+    public async Task The_server_logs_that_a_caller_may_not_trust_it()
+    {
+        await using RpcServer server = Start("ca server");
+
+        await FailAsync(server, s_client, _files.ContextOf("other-ca outgoing", "c"));
+        while (!_log.Contains("TLS handshake failed"))
+            await Task.Delay(5, TestContext.Current.CancellationToken);
+
+        Assert.True(_log.Contains("may not trust this server's certificate"));
     }
 
     [Fact]
@@ -132,7 +146,7 @@ public sealed class RefusedCallerTests : IDisposable
     {
         var identity = new NodeIdentity("id-1", "s1", "dc1", IsServer: true);
         var server = new RpcServer(
-            identity, new ScriptedCallee(), new RpcOptions(), _files.ContextOf(tls, "s"), TimeProvider.System, NullLogger.Instance)
+            identity, new ScriptedCallee(), new RpcOptions(), _files.ContextOf(tls, "s"), TimeProvider.System, _log)
         {
             OnRefused = caller => _refused.TrySetResult(caller),
         };
