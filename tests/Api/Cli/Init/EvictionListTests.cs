@@ -83,6 +83,7 @@ public sealed class EvictionListTests
         int listed = Math.Min(count, StolenTokens.MaxListed);
         Assert.Equal(listed, lines.Count(static line => Guid.TryParse(line.Trim().Split(' ')[0], out _)));
         Assert.Single(lines, static line => line.Contains("a management token: replace it first", StringComparison.Ordinal));
+        Assert.Contains("a management token", lines[1], StringComparison.Ordinal);
         Assert.Equal(count > listed, lines.Contains("      and 3 more") && lines[^1].Contains($"<= {newest} ", StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains(later, StringComparison.Ordinal));
     }

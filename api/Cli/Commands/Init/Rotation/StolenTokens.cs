@@ -36,7 +36,9 @@ internal sealed class StolenTokens(ClusterApi api, string program, List<ListedMe
     {
         if (older.Count == 0)
             return ["  None of the tokens that it has known works any more."];
-        List<string> lines = ["  It has known these tokens, which work until you delete them:", .. Cut(older, OthersOf)];
+        // Management tokens come first, so that the cut of a long list does not hide them.
+        List<LiveToken> byDanger = [.. older.OrderByDescending(static token => token.IsManagement)];
+        List<string> lines = ["  It has known these tokens, which work until you delete them:", .. Cut(byDanger, OthersOf)];
         if (older.Count > MaxListed)
         {
             lines.Add($"    All of them: {program} acl token list -format=json | jq -r '.[] "
