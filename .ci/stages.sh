@@ -5,6 +5,8 @@
 # PRAETOR_PROOF names the folder of a proof. The logs then go there, and a stage that has passed there does not run again.
 
 NO_VERDICT=75
+# How many stages that mostly wait run at once. A move takes over half a core, so a third would leave two cores little room.
+LANES=2
 # The first lines of a failed test, or a line with which a script or a compiler reports a fault.
 FAULT_LINE='^  Failed |VIOLATION|^FAIL|: error |TOO (MANY|LARGE)|^skipped, but'
 
@@ -14,6 +16,7 @@ begin_stages() {
   mkdir -p "$logs"
   # A file, because stages may run beside each other in subshells. Each run has its own, so that none erases the failures of another.
   outcomes=$(mktemp)
+  in_lanes=()
   trap 'exit 130' INT
   trap 'exit 143' TERM
 }
@@ -48,6 +51,7 @@ follow() {
 # prepare NAME COMMAND...: a stage that makes what others need, and so runs again when a proof goes on.
 # Do not call it in a condition: there, bash would go on after a failure inside the command.
 prepare() {
+  await_lanes
   local name=$1 log=$logs/$1.log began=$SECONDS status
   printf '\n== %s\n' "$name"
   : >"$log"
@@ -75,6 +79,31 @@ stage() {
   if [ -n "${PRAETOR_PROOF:-}" ] && [ "$(outcome_of "$1")" = passed ]; then touch "$logs/$1.passed"; fi
 }
 
+# stage_in_lane NAME COMMAND...: a stage that mostly waits, and has namespaces of its own. It runs beside others of its kind.
+# Its output is printed when it ends. Any other stage waits until the lanes are empty.
+stage_in_lane() {
+  while [ "$(jobs -rp | wc -l)" -ge $LANES ]; do sleep 0.2; done
+  run_lane "$@" &
+  in_lanes+=($!)
+}
+
+run_lane() {
+  local output
+  # A job in the background ignores these signals, and so would the agents that it starts.
+  trap 'exit 130' INT QUIT
+  # It must not wait for the other lanes.
+  in_lanes=()
+  output=$(stage "$@")
+  printf '%s\n' "$output"
+}
+
+# Ends the run if a lane has died, because its stage then has no outcome.
+await_lanes() {
+  local pid
+  for pid in "${in_lanes[@]}"; do wait "$pid" || exit; done
+  in_lanes=()
+}
+
 has_failures() { cut -f 2 "$outcomes" | grep -vxE 'passed|NO VERDICT' >/dev/null; }
 
 # Logs are long, so the end repeats the lines that tell the fault, or else the last ones.
@@ -88,6 +117,7 @@ show_fault() {
 # Prints the outcomes. Exits with 1 after a failure, and else with 75 if a stage has no verdict.
 end_stages() {
   local name outcome detail status=0
+  await_lanes
   while IFS=$'\t' read -r name outcome detail; do
     if [[ $outcome == FAILED || $outcome == "NO VERDICT" ]]; then show_fault "$logs/$name.log"; fi
   done <"$outcomes"

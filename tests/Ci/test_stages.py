@@ -34,6 +34,29 @@ class StageTests(unittest.TestCase):
     def test_a_failure_beside_another_stage_counts(self):
         self.assertEqual(1, self.run_script("stage one false & stage two true; wait").returncode)
 
+    def test_stages_in_lanes_run_at_once(self):
+        body = "mkfifo pipe; stage_in_lane one timeout 60 cat pipe; stage_in_lane two timeout 60 tee pipe"
+        self.assertEqual(0, self.run_script(body).returncode)
+
+    def test_a_stage_waits_for_a_free_lane(self):
+        body = "LANES=1; stage_in_lane one sh -c 'sleep 0.5; touch done'; stage_in_lane two test -e done"
+        self.assertEqual(0, self.run_script(body).returncode)
+
+    def test_any_other_stage_waits_until_the_lanes_are_empty(self):
+        self.assertEqual(0, self.run_script("stage_in_lane one sh -c 'sleep 0.5; touch done'; stage two test -e done").returncode)
+
+    def test_a_stage_in_a_lane_fails_at_its_first_failing_command(self):
+        done = self.run_script("work() { false; true; }; stage_in_lane one work")
+        self.assertEqual(1, done.returncode)
+        self.assertRegex(done.stdout, r"FAILED +one .*\n$")
+
+    def test_a_lane_that_dies_fails_the_run(self):
+        self.assertNotEqual(0, self.run_script("stage_in_lane one sleep 1; kill -KILL $!").returncode)
+
+    def test_a_lane_ignores_no_more_signals_than_another_stage(self):
+        self.run_script("stage one grep SigIgn /proc/self/status; stage_in_lane two grep SigIgn /proc/self/status")
+        self.assertEqual((self.folder / "logs/script/one.log").read_text(), (self.folder / "logs/script/two.log").read_text())
+
     def test_a_second_run_in_the_same_checkout_erases_no_failure(self):
         second = f"""bash -c 'source "{LIBRARY}"; begin_stages "$PWD/logs" script; stage other true; end_stages'"""
         self.assertEqual(1, self.run_script(f"stage one false; stage two {second}").returncode)
