@@ -16,6 +16,8 @@ ln -s "$PRAETOR_BINARY" "$work/bin/praetor"
 cp "$KUBECONFIG" "$work/kubeconfig"
 unset http_proxy https_proxy all_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY
 export PATH=$work/bin:$PATH KUBECONFIG=$work/kubeconfig chart=$api/Packaging/Helm image=localhost/praetor PYTHONDONTWRITEBYTECODE=1
+# Over WebSocket, `kubectl exec` now and then prints "Unknown stream id", which no guide shows.
+export KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false
 show_cluster() { kubectl get pods -A -o wide; kubectl logs -l app.kubernetes.io/name=praetor --prefix --tail=12; }
 trap '[ $? = 0 ] || show_cluster; rm -rf "$work"' EXIT
 
