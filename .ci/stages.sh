@@ -82,25 +82,32 @@ stage() {
 # stage_in_lane NAME COMMAND...: a stage that mostly waits, and has namespaces of its own. It runs beside others of its kind.
 # Its output is printed when it ends. Any other stage waits until the lanes are empty.
 stage_in_lane() {
+  # A stage that is named twice would share its log.
+  if [[ " ${in_lanes[*]} " == *" $1 "* ]]; then await_lanes; fi
   while [ "$(jobs -rp | wc -l)" -ge $LANES ]; do sleep 0.2; done
   run_lane "$@" &
-  in_lanes+=($!)
+  in_lanes+=("$1")
 }
 
 run_lane() {
-  local output
   # A job in the background ignores these signals, and so would the agents that it starts.
   trap 'exit 130' INT QUIT
-  # It must not wait for the other lanes.
+  # It cannot wait for the other lanes, and would take them for dead.
   in_lanes=()
-  output=$(stage "$@")
-  printf '%s\n' "$output"
+  printf '%s\n' "$(stage "$@")"
 }
 
-# Ends the run if a lane has died, because its stage then has no outcome.
+# A lane that has died has left no outcome. Its exit code cannot tell that: bash forgets it when the id of its process is used again.
 await_lanes() {
-  local pid
-  for pid in "${in_lanes[@]}"; do wait "$pid" || exit; done
+  local name
+  # Without lanes, the jobs in the background are the script's own, and shall go on.
+  [ ${#in_lanes[@]} -gt 0 ] || return 0
+  wait
+  for name in "${in_lanes[@]}"; do
+    [ -z "$(outcome_of "$name")" ] || continue
+    echo "FAILED: its lane has died" >>"$logs/$name.log"
+    note "$name" FAILED "its lane has died"
+  done
   in_lanes=()
 }
 

@@ -51,11 +51,25 @@ class StageTests(unittest.TestCase):
         self.assertRegex(done.stdout, r"FAILED +one .*\n$")
 
     def test_a_lane_that_dies_fails_the_run(self):
-        self.assertNotEqual(0, self.run_script("stage_in_lane one sleep 1; kill -KILL $!").returncode)
+        done = self.run_script("stage() { kill -KILL $BASHPID; }; stage_in_lane one true")
+        self.assertEqual(1, done.returncode)
+        self.assertRegex(done.stdout, r"FAILED +one \(its lane has died\)\n$")
+
+    def test_a_lane_whose_exit_code_bash_has_forgotten_has_passed(self):
+        self.assertEqual(0, self.run_script("stage_in_lane one true; wait; stage two true").returncode)
 
     def test_a_lane_ignores_no_more_signals_than_another_stage(self):
-        self.run_script("stage one grep SigIgn /proc/self/status; stage_in_lane two grep SigIgn /proc/self/status")
+        done = self.run_script("stage one grep SigIgn /proc/self/status; stage_in_lane two grep SigIgn /proc/self/status")
+        self.assertEqual(0, done.returncode)
         self.assertEqual((self.folder / "logs/script/one.log").read_text(), (self.folder / "logs/script/two.log").read_text())
+
+    def test_a_lane_does_not_run_beside_one_of_the_same_name(self):
+        body = "stage_in_lane one sh -c 'sleep 0.5; touch done'; stage_in_lane one test -e done"
+        self.assertEqual(0, self.run_script(body).returncode)
+
+    def test_a_stage_does_not_wait_for_a_job_that_is_no_lane(self):
+        body = "mkfifo pipe; stage one timeout 60 cat pipe & stage two timeout 60 tee pipe; wait"
+        self.assertEqual(0, self.run_script(body).returncode)
 
     def test_a_second_run_in_the_same_checkout_erases_no_failure(self):
         second = f"""bash -c 'source "{LIBRARY}"; begin_stages "$PWD/logs" script; stage other true; end_stages'"""
