@@ -179,7 +179,7 @@ def allocations(binary: Path, core: int) -> dict[str, tuple[int, str]]:
     with open_lab(choose_network()) as lab:
         pair = Pair(lab, Program("ours", binary), TURNS, NO_COLLECTIONS)
         deeds = everyday_deeds.deeds(Target(lab))
-        chosen = {what: deed for what, deed in deeds.items() if what in everyday_deeds.WITH_BUDGETS and not isinstance(deed, KvGet)}
+        chosen = {what: deed for what in everyday_deeds.WITH_BUDGETS if not isinstance(deed := deeds[what], KvGet)}
         return {f"{what}: bytes": (round(everyday_deeds.bytes_of(deed, pair)), "") for what, deed in chosen.items()}
 
 

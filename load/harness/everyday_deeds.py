@@ -14,7 +14,8 @@ CONFIG_ENTRY = "a config entry changes"
 TCP_CHECK = "a run of a TCP check"
 HTTP_CHECK = "a run of an HTTP check"
 HTTPS_CHECK = "a run of an HTTPS check"
-WITH_BUDGETS = (SCRAPE, LARGE_WRITE, CONFIG_ENTRY, HTTP_CHECK, HTTPS_CHECK)
+# The large write comes last: the writes that follow it can allocate several times as much as usual.
+WITH_BUDGETS = (SCRAPE, HTTP_CHECK, HTTPS_CHECK, CONFIG_ENTRY, LARGE_WRITE)
 REGISTER = "agent/service/register"
 TEN_KEYS = [{"KV": {"Verb": "set", "Key": f"t/@N/{number}", "Value": text_of(268)}} for number in range(10)]
 RESOLVER = {"Kind": "service-resolver", "Name": "s@K", "ConnectTimeout": "@Nus"}
