@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Praetor.Runtime.Agent.Store;
 using Praetor.Tests.Dns;
 using Praetor.Tests.Support;
 using static Praetor.Tests.Executable.Move.MovingCluster;
@@ -130,11 +131,22 @@ public sealed class WholeMoveTests : IDisposable
     /// <summary>It comes last, because gossip may notice the restart, and that ends the session.</summary>
     private async Task A_client_restarts_without_the_files_of_Consul()
     {
+        await PassOnDiskAsync();
         _cluster["c1"].Kill();
         _cluster.Start("c1", child: null);
 
         await _cluster.SeeAsync("c1", "/v1/agent/health/service/name/web", "passing");
         await _cluster.SeeAsync("c1", "/v1/kv/watched?raw", "after the switch");
+    }
+
+    /// <summary>Passes the check and waits for its file, because the answer to an update does not (http-agent 2.11).</summary>
+    private async Task PassOnDiskAsync()
+    {
+        string note = $"{Guid.NewGuid()}";
+        await PutAsync($"/v1/agent/check/pass/service:web?note={note}", "");
+        string file = _cluster.PathOf("c1", $"praetor-move/checks/state/{FileAgentStore.NameOf("service:web")}");
+        await _cluster["c1"].WaitAsync(
+            async () => File.Exists(file) && (await File.ReadAllTextAsync(file)).Contains(note, StringComparison.Ordinal), "stored result");
     }
 
     private async Task<string> SessionAsync() =>
