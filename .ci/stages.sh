@@ -82,8 +82,12 @@ stage() {
 # stage_in_lane NAME COMMAND...: a stage that mostly waits, and has namespaces of its own. It runs beside others of its kind.
 # Its output is printed when it ends. Any other stage waits until the lanes are empty.
 stage_in_lane() {
-  # A stage that is named twice would share its log.
-  if [[ " ${in_lanes[*]} " == *" $1 "* ]]; then await_lanes; fi
+  # Two stages of one name would share their log and their outcome.
+  if [[ " ${in_lanes[*]} " == *" $1 "* || -n $(outcome_of "$1") ]]; then
+    echo "A stage is named twice: $1" >&2
+    wait
+    exit 2
+  fi
   while [ "$(jobs -rp | wc -l)" -ge $LANES ]; do sleep 0.2; done
   run_lane "$@" &
   in_lanes+=("$1")
@@ -121,16 +125,17 @@ show_fault() {
   cut -c1-240 <<<"$lines"
 }
 
-# Prints the outcomes. Exits with 1 after a failure, and else with 75 if a stage has no verdict.
+# Prints the outcomes, then the faults. Exits with 1 after a failure, and else with 75 if a stage has no verdict.
+# The faults come last, because a system of CI may keep only the last lines.
 end_stages() {
   local name outcome detail status=0
   await_lanes
-  while IFS=$'\t' read -r name outcome detail; do
-    if [[ $outcome == FAILED || $outcome == "NO VERDICT" ]]; then show_fault "$logs/$name.log"; fi
-  done <"$outcomes"
   printf '\n== outcomes, after %d s; the logs are in %s\n' $SECONDS "$logs"
   while IFS=$'\t' read -r name outcome detail; do
     printf '%-10s  %s (%s)\n' "$outcome" "$name" "$detail"
+  done <"$outcomes"
+  while IFS=$'\t' read -r name outcome detail; do
+    if [[ $outcome == FAILED || $outcome == "NO VERDICT" ]]; then show_fault "$logs/$name.log"; fi
   done <"$outcomes"
   if grep -qF "NO VERDICT" "$outcomes"; then status=$NO_VERDICT; fi
   if has_failures; then status=1; fi

@@ -21,7 +21,7 @@ class StageTests(unittest.TestCase):
     def test_a_run_names_all_failures_and_exits_with_1(self):
         done = self.run_script("stage one false; stage two true; stage three false")
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stdout, r"FAILED +one .*\npassed +two .*\nFAILED +three .*\n$")
+        self.assertRegex(done.stdout, r"FAILED +one .*\npassed +two .*\nFAILED +three .*\n")
 
     def test_a_run_without_a_failure_exits_with_0(self):
         self.assertEqual(0, self.run_script("stage one true").returncode)
@@ -48,12 +48,12 @@ class StageTests(unittest.TestCase):
     def test_a_stage_in_a_lane_fails_at_its_first_failing_command(self):
         done = self.run_script("work() { false; true; }; stage_in_lane one work")
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stdout, r"FAILED +one .*\n$")
+        self.assertRegex(done.stdout, r"FAILED +one ")
 
     def test_a_lane_that_dies_fails_the_run(self):
         done = self.run_script("stage() { kill -KILL $BASHPID; }; stage_in_lane one true")
         self.assertEqual(1, done.returncode)
-        self.assertRegex(done.stdout, r"FAILED +one \(its lane has died\)\n$")
+        self.assertRegex(done.stdout, r"FAILED +one \(its lane has died\)\n")
 
     def test_a_lane_whose_exit_code_bash_has_forgotten_has_passed(self):
         self.assertEqual(0, self.run_script("stage_in_lane one true; wait; stage two true").returncode)
@@ -63,9 +63,11 @@ class StageTests(unittest.TestCase):
         self.assertEqual(0, done.returncode)
         self.assertEqual((self.folder / "logs/script/one.log").read_text(), (self.folder / "logs/script/two.log").read_text())
 
-    def test_a_lane_does_not_run_beside_one_of_the_same_name(self):
-        body = "stage_in_lane one sh -c 'sleep 0.5; touch done'; stage_in_lane one test -e done"
-        self.assertEqual(0, self.run_script(body).returncode)
+    def test_a_lane_with_the_name_of_an_earlier_stage_is_refused(self):
+        for earlier in ("stage_in_lane", "stage"):
+            with self.subTest(earlier):
+                done = self.run_script(f"{earlier} one true; stage_in_lane one true")
+                self.assertEqual((2, "A stage is named twice: one\n"), (done.returncode, done.stderr))
 
     def test_a_stage_does_not_wait_for_a_job_that_is_no_lane(self):
         body = "mkfifo pipe; stage one timeout 60 cat pipe & stage two timeout 60 tee pipe; wait"
@@ -83,9 +85,9 @@ class StageTests(unittest.TestCase):
         self.run_script("stage one sh -c 'echo out; echo error >&2; exit 3'")
         self.assertEqual("out\nerror\n", (self.folder / "logs/script/one.log").read_text())
 
-    def test_the_end_repeats_the_fault_from_a_long_log(self):
-        done = self.run_script("stage one sh -c 'echo \"  Failed The.test\"; seq 100; exit 1'")
-        self.assertIn("one.log\n  Failed The.test\n", done.stdout)
+    def test_the_last_lines_repeat_the_fault_from_a_long_log(self):
+        done = self.run_script("stage one sh -c 'echo \"  Failed The.test\"; seq 100; exit 1'; stage two true")
+        self.assertRegex(done.stdout, r"one.log\n  Failed The.test\n1\n2\n3\n$")
 
     def test_a_stage_without_a_verdict_neither_passes_nor_fails(self):
         self.assertEqual(75, self.run_script("stage one sh -c 'exit 75'; stage two true").returncode)
