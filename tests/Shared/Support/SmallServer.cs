@@ -15,7 +15,7 @@ using Praetor.Tests.State;
 
 namespace Praetor.Tests.Support;
 
-/// <summary>A single server whose memory has room for ten keys or nodes, on a manual clock. Each is one part of a restore.</summary>
+/// <summary>A single server on a manual clock. By default it has room for ten keys or nodes. Each is one part of a restore.</summary>
 internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
 {
     private const int PartBytes = 256 * 1024;

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Text.Json;
 using Praetor.Tests.Dns;
 using static Praetor.Tests.Host.Proxies.MeshSteps;
@@ -10,9 +9,6 @@ namespace Praetor.Tests.Host.Proxies;
 public sealed class DualStackTests(DualStackTests.Agents agents) : IClassFixture<DualStackTests.Agents>
 {
     private static readonly HttpClient s_http = new(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false });
-
-    /// <summary>Below the ports that the kernel gives out.</summary>
-    private static int s_port = Random.Shared.Next(26_000, 29_000);
 
     private HostedAgent Client => agents.Client;
 
@@ -70,13 +66,6 @@ public sealed class DualStackTests(DualStackTests.Agents agents) : IClassFixture
         {
             return "";
         }
-    }
-
-    /// <summary>There is only one IPv6 loopback address. A port of the kernel's choice could go to another test before its use.</summary>
-    private static int FreePort()
-    {
-        IPEndPoint[] taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
-        return s_port = Enumerable.Range(s_port + 1, 100).First(port => taken.All(each => each.Port != port));
     }
 
     /// <summary>A server and a client agent at ::1, with access control. Only their APIs have IPv4 addresses.</summary>

@@ -220,13 +220,6 @@ public sealed class PodSidecarTests : IAsyncLifetime
         Assert.Contains(error, run.Error);
     }
 
-    private static int FreePort()
-    {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.IPv6Any, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
-
     private Task<string> StatusAsync(string path) => StatusAtAsync($"http://{Server.Address}:{_status}{path}");
 
     /// <summary>Returns the status and the body.</summary>

@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -15,12 +16,27 @@ internal static class MeshSteps
     private static readonly HttpClient s_http = new(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false });
     private static int s_port = 23000;
 
+    /// <summary>Below the ports that the kernel gives out.</summary>
+    private static int s_freePort = Random.Shared.Next(26_000, 29_000);
+
     /// <summary>Agents that run proxies. Their gossip is patient, because a node that is taken for failed gets no traffic.</summary>
     public static string Settings(string more = "", string connect = "'drain_time':'0s'") => Json(
         $"{{ {more} 'gossip_lan':{{'probe_interval':'5s','probe_timeout':'3s','suspicion_mult':6}}, 'connect':{{'proxy':'built-in','test_ca_leaf_root_change_spread':'500ms',{connect} }} }}");
 
     /// <summary>A port for the address of an agent, which no other test has.</summary>
     public static int NextPort() => Interlocked.Increment(ref s_port);
+
+    /// <summary>A port for ::1 or a wildcard, which all tests share. One of the kernel's choice could be taken before its use.</summary>
+    public static int FreePort()
+    {
+        int[] taken = [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(each => each.Port)];
+        while (true)
+        {
+            int port = Interlocked.Increment(ref s_freePort);
+            if (!taken.Contains(port))
+                return port;
+        }
+    }
 
     public static async Task<Reply> WriteAsync(this HostedAgent agent, string path, string body = "", string token = "", string method = "PUT")
     {
