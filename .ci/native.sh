@@ -32,9 +32,8 @@ once() (
     draft=$kept.$BASHPID
     trap 'rm -rf "$work" "$draft"' EXIT
     git archive "$1" | tar -x -C "$work"
-    # The last release asks for an older SDK. Today's builds it, with the runtime that it was released with.
+    # Today's SDK builds it, whichever one it asks for.
     cp global.json "$work/"
-    export CustomAfterMicrosoftCSharpTargets=$PWD/.ci/released-runtime.targets
     SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$1")
     export SOURCE_DATE_EPOCH
     "$3" "$1" "$work" "$draft" >&2

@@ -14,7 +14,7 @@ internal sealed record BuildStamp(string Commit, DateTimeOffset Time)
     /// <summary>The time in RFC 3339.</summary>
     public string Date => Time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>Version and commit in one word: <c>0.3.0+1a2b3c4d</c>.</summary>
+    /// <summary>Version and commit in one word: <c>1.2.3+1a2b3c4d</c>.</summary>
     public string Release => Commit.Length == 0 ? ProductVersion.Own : $"{ProductVersion.Own}+{Commit}";
 
     /// <summary>Reads <c>SECONDS:COMMIT</c>.</summary>

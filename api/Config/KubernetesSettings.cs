@@ -43,9 +43,10 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
         Part = "HasLoadBalancerEndpoints")]
     [Setting("kubernetes.sync.node_port_address", "For NodePorts: `ExternalFirst`, `ExternalOnly` or `InternalOnly`.", Part = "NodePorts")]
     [Setting("kubernetes.sync.mesh", "Writes the entries of [pods with a sidecar](../Guides/kubernetes-mesh.md).", Part = "HasMesh")]
-    [Setting("kubernetes.sync.mesh_routing", "What routes calls between pods: `kubernetes` or `accounts`.", Part = "Routing",
-        Default = "`accounts` for a mesh of 0.5.0, else `kubernetes`")]
     public SyncRules Sync { get; } = RulesOf(keys, new SyncRules());
+
+    [Setting("kubernetes.sync.mesh_routing", "What routes calls between pods. The only value is `kubernetes`.")]
+    public string MeshRouting { get; } = RoutingOf(keys);
 
     private static string PodOf(ConfigReader keys)
     {
@@ -100,24 +101,16 @@ public sealed partial class KubernetesSettings(ConfigReader keys)
             HasLoadBalancerEndpoints = keys.Flag(Key + "load_balancer_endpoints"),
             NodePorts = address,
             HasMesh = keys.Flag(Key + "mesh"),
-            Routing = RoutingOf(keys),
         };
     }
 
-    private static MeshRouting RoutingOf(ConfigReader keys)
+    private static string RoutingOf(ConfigReader keys)
     {
-        const string Key = "kubernetes.sync.mesh_routing";
-        string text = keys.Text(Key);
-        if (text is not ("" or "kubernetes" or "accounts"))
-            keys.Report($"{Key}: {GoQuote.Quote(text)} is neither kubernetes nor accounts");
-        else if (text.Length > 0 && !keys.Flag("kubernetes.sync.mesh"))
-            keys.Warnings.NoEffect(Key, $"{Key} has no effect without kubernetes.sync.mesh");
-        return text switch
-        {
-            "kubernetes" => MeshRouting.Kubernetes,
-            "accounts" => MeshRouting.Accounts,
-            _ => MeshRouting.Unset,
-        };
+        const string Key = "kubernetes.sync.mesh_routing", Only = "kubernetes";
+        string text = keys.Text(Key, Only);
+        if (text is not ("" or Only))
+            keys.Report($"{Key}: {GoQuote.Quote(text)} is not supported. Set it to {Only} after the steps in the changelog, or remove it");
+        return text;
     }
 
     [GeneratedRegex(@"^[a-z0-9-]+/[a-z0-9.-]+-[0-9]{1,9}\z")]

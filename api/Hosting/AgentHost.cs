@@ -30,6 +30,9 @@ public sealed class AgentHost : IAsyncDisposable
     /// <summary>The agent's metrics.</summary>
     public MetricStore Metrics { get; }
 
+    /// <summary>True if this agent is one of several servers.</summary>
+    internal bool HasOtherServers => _leave.HasOtherServers;
+
     /// <summary>The meter of all parts.</summary>
     internal Meter Meter => _context.Meter;
 

@@ -58,7 +58,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
                 context.Keep(await LockAsync(handover, inherited, cancellation).ConfigureAwait(false));
             if (ConsulFiles.FinishCopy(config))
                 context.StartWith(setup.Load().Config ?? throw new AgentStartException("the configuration changed during the start"));
-            DataRights.Narrow(context.Config.DataDirectory, context.Log);
+            DataMigrations.Run(context.Config, context.Log);
         }
 
         context.Keep(new CollectorWatch(context.Memory));

@@ -46,6 +46,7 @@ internal sealed class ClientAgent : IDatacenter
         _servers = new ServerRouter(pools.Servers, Calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter)
         {
             Log = context.LogOf("agent.client"),
+            ShortenWait = RequestForwarder.ShortenWait,
         };
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
@@ -54,7 +55,6 @@ internal sealed class ClientAgent : IDatacenter
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
             OnWritten = () => _views?.NoteWrite(isLocal: true),
-            Directory = pools.Servers,
         };
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
         _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync, HasServers) : null;

@@ -11,6 +11,9 @@ internal sealed class GracefulLeave(AgentContext context, IDatacenter datacenter
     /// <summary>Completes when a client has made the agent leave and has received its answer.</summary>
     public Task Answered => _answered.Task;
 
+    /// <summary>True if this agent is one of several servers.</summary>
+    public bool HasOtherServers => datacenter.Server?.Status.Servers.Count > 1;
+
     /// <summary>Reports that the client has its answer, so that the process may end.</summary>
     public void SetAnswered() => _answered.TrySetResult();
 

@@ -91,6 +91,9 @@ internal static partial class HostLog
     public static partial void AuthorityEnds(
         ILogger logger, LogLevel level, string state, string file, string name, int days, string expires);
 
+    [LoggerMessage(LogLevel.Warning, "the node id and peers.json are only in the folder of the move: folder={Folder} error={Error}")]
+    public static partial void PathsNotOffered(ILogger logger, string folder, string error);
+
     [LoggerMessage(121, LogLevel.Warning, "stopping as a voter, without leaving: no leader has taken this server's vote. The usual "
         + "causes are autopilot's min_quorum, and other servers that are stopping or down. The command leave removes it nevertheless")]
     public static partial void StaysVoter(ILogger logger);

@@ -48,8 +48,7 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
             problems.Add(cutOff);
         return _duties.Failures.Select(text => mayRead ? text : $"{text.Split(':')[0]}: {Hidden}")
             .Select(text => new Symptom(SymptomKind.KubernetesDuty, node, text))
-            .Concat(problems.Select(problem => new Symptom(SymptomKind.KubernetesService, node, mayRead ? problem : Hidden)))
-            .Concat(_duties.KeepsAccounts ? [new Symptom(SymptomKind.AccountRouting, node)] : []);
+            .Concat(problems.Select(problem => new Symptom(SymptomKind.KubernetesService, node, mayRead ? problem : Hidden)));
     }
 
     /// <summary>Returns the tokens that a Secret has replaced, and that still work.</summary>
@@ -78,7 +77,6 @@ internal sealed class KubernetesDuties(AgentContext context) : IAsyncDisposable
         {
             IsInServers = context.Config.Server,
             HasOneNode = Settings is { StatefulSetPod.Length: > 0, Sync.Owner.Length: > 0 },
-            IsMeshOlder = () => datacenter.Server is { } server && MeshLogin.IsOlder(server.Root.Acl),
         };
         TimeSpan ttl = TimeSpan.FromSeconds(Math.Max(10, context.Config.SessionTtlMin.TotalSeconds));
         DatacenterCall ask = CallOf(datacenter, Token);

@@ -106,7 +106,7 @@ internal sealed class LocalServices : IAsyncDisposable
         ExposeMaxPort = config.Ports.Expose.Max,
     };
 
-    /// <summary>A broken override must not stop the agent: only an Envoy reads it, and earlier releases have accepted it.</summary>
+    /// <summary>A broken override must not stop the agent: only an Envoy reads it.</summary>
     private void WarnOfBrokenPatches(AgentConfig config)
     {
         void Warn(string owner, IReadOnlyList<ProxyPatch> patches)

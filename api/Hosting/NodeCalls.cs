@@ -20,18 +20,8 @@ internal static class NodeCalls
     /// <summary>Keeps a router away from servers that have lost their leader, until the agent stops.</summary>
     public static void WatchLeader(AgentContext context, ServerRouter router, IRpcClient calls)
     {
-        var watch = new LeaderWatch(router, calls, AskOlderAsync, context.Time, router.Log ?? context.Log);
+        var watch = new LeaderWatch(router, calls, context.Time, router.Log ?? context.Log);
         context.Duties.Loop("leader watch", watch.RunAsync);
-
-        async ValueTask<bool> AskOlderAsync(ServerAddress server, TimeSpan timeout, CancellationToken cancellation)
-        {
-            var requests = new OwnRequests(
-                (request, _, _, cancelled) => calls.CallAsync(server, ServerMethod.Http, request, timeout, cancelled),
-                context.Config.NodeName);
-            var status = new DatacenterRequest("GET", "/v1/status/leader");
-            DatacenterAnswer answer = await requests.SendAsync(status, cancellation).ConfigureAwait(false);
-            return answer.Status == 200 ? !answer.Body.Span.StartsWith("\"\""u8) : throw new ServerErrorException(answer.Text);
-        }
     }
 
     /// <summary>Returns this agent's identity towards other nodes.</summary>

@@ -330,8 +330,11 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Returns the target with another wait. A wait of 0 would mean the default, so 1 us is the least.</summary>
-    internal string TargetWaiting(TimeSpan wait) => string.Create(
-        CultureInfo.InvariantCulture, $"{EncodedPath}?{Query.Without("wait")}&wait={Math.Max(1, (long)wait.TotalMicroseconds)}us");
+    internal string TargetWaiting(TimeSpan wait) => TargetWaiting(EncodedPath, Query, wait);
+
+    /// <summary>Returns a target whose parameter <c>wait</c> is replaced. A wait that is over becomes the shortest one.</summary>
+    internal static string TargetWaiting(ReadOnlySpan<char> path, QueryParameters query, TimeSpan wait) => string.Create(
+        CultureInfo.InvariantCulture, $"{path}?{query.Without("wait")}&wait={Math.Max(1, (long)wait.TotalMicroseconds)}us");
 
     /// <summary>Returns the buffers of rendered and compressed bodies to the pool.</summary>
     internal void ReleaseBuffers()

@@ -176,7 +176,7 @@ public sealed partial class ApiRequest
         Authorizer rights = Caller.Authorizer;
         if (!ReferenceEquals(rights, Authorizer.Everything))
             Caller.RefuseIfMissing(command.MissingRight(rights, root));
-        return root.Encode(command, Caller.AccessorId, tailLength);
+        return command.EncodeFor(Caller.AccessorId, tailLength);
     }
 
     /// <summary>Writes a command to the log. If the state refuses it, answers 500 with the reason and returns null.</summary>

@@ -15,14 +15,14 @@ internal sealed partial record HostReport(
     [Field(1)] string Node, [Field(2)] string Id, [Field(3)] string Token, [Field(4)] long Known, [Field(5)] long Done,
     [Field(6)] byte[] Counts)
 {
-    /// <summary>The revision in a server's own copy; 0 on a client. Null from release 0.3.0.</summary>
-    [Field(7, FieldStyle.Appended)] public long? Applied { get; init; }
+    /// <summary>The revision in a server's own copy; 0 on a client.</summary>
+    [Field(7)] public long? Applied { get; init; }
 
     /// <summary>What its last check has found.</summary>
-    [Field(8, FieldStyle.Appended)] public Objection[] Objections { get; init; } = [];
+    [Field(8)] public Objection[] Objections { get; init; } = [];
 
     /// <summary>True if it has failed to store the last revision. It then confirms none, so its objections count for each.</summary>
-    [Field(9, FieldStyle.Appended)] public bool IsStuck { get; init; }
+    [Field(9)] public bool IsStuck { get; init; }
 
     /// <summary>Returns a few short objections, those first that cannot be given up.</summary>
     public static Objection[] Bounded(IReadOnlyList<Objection> all) =>

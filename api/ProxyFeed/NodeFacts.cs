@@ -17,7 +17,7 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     /// <summary>The id of the proxy follows.</summary>
     public const string Path = "/v1/internal/mesh/node/";
 
-    /// <summary>True if the agent has no such proxy. One of 0.4.0 never says so.</summary>
+    /// <summary>True if the agent has no such proxy.</summary>
     public bool IsUnregistered { get; init; }
 
     /// <summary>Returns the facts for one proxy. Its id is empty if it is on another node.</summary>

@@ -19,7 +19,6 @@ internal sealed record Resumption(long At, long Bytes);
 internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int firstServer, Arrivals[] views, TlsContext? tls)
 {
     private const int PauseMs = 50;
-    private const int UsualFrameBytes = 1024;
     private const uint WaitingId = 1;
     private const uint AskingId = 2;
 
@@ -50,7 +49,7 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
     public async Task RunAsync(CancellationToken stopping)
     {
         var identity = new NodeIdentity(Guid.NewGuid().ToString(), $"light-{address}", "dc1", IsServer: false);
-        var dialer = new Dialer(identity, new RpcOptions { SourceAddress = address, UsePieces = false }, tls, TimeProvider.System);
+        var dialer = new Dialer(identity, new RpcOptions { SourceAddress = address }, tls, TimeProvider.System);
         while (true)
         {
             long before = Stopwatch.GetTimestamp();
@@ -58,7 +57,7 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
             {
                 using DialedConnection connection = await dialer.DialAsync(servers[Server], Lane.Calls, s_dialLimit, stopping);
                 await using CancellationTokenRegistration stop = stopping.Register(connection.Dispose);
-                await StreamAsync(connection.Output, connection.Welcome.Features.HasFlag(Features.Parts));
+                await StreamAsync(connection.Input, connection.Output);
             }
             catch (Exception lost) when (lost is ServerCallException or IOException or ObjectDisposedException)
             {
@@ -81,36 +80,21 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
         return [.. header, .. body];
     }
 
-    /// <summary>Returns the length of the frame that the bytes begin with, as far as it is known.</summary>
-    private static int FrameBytes(ReadOnlySpan<byte> bytes) =>
-        FrameHeader.SizeBytes + (bytes.Length < FrameHeader.SizeBytes ? 0 : HeaderOf(bytes).Length);
-
-    private static FrameHeader HeaderOf(ReadOnlySpan<byte> frame) =>
-        FrameHeader.TryRead(frame, out FrameHeader header) ? header : throw new InvalidDataException("a malformed frame");
-
-    private static ReadOnlyMemory<byte> AnswerIn(ReadOnlyMemory<byte> frame) => HeaderOf(frame.Span) switch
-    {
-        { Type: not (FrameType.Answer or FrameType.Part) } =>
-            throw new IOException(Encoding.UTF8.GetString(frame.Span[FrameHeader.SizeBytes..])),
-        { Flags: FrameFlags.Compressed } =>
-            CompressedBody.TryDecompress(new ReadOnlySequence<byte>(frame[FrameHeader.SizeBytes..]), int.MaxValue),
-        _ => frame[FrameHeader.SizeBytes..],
-    };
-
     /// <summary>
     /// Returns when the server no longer knows the stream. It does without the client of a real agent, whose timers and tasks would take
     /// the processors from the server.
     /// </summary>
-    private async Task StreamAsync(Stream connection, bool pushes)
+    private async Task StreamAsync(FrameInput input, Stream connection)
     {
+        input.TakesPieces = true;
         ulong stream = (ulong)Random.Shared.NextInt64();
-        byte[] waits = FrameOf(FrameType.Call, new ViewCall(stream) { Waits = true }.Encode(), pushes ? FrameFlags.Parts : default);
+        byte[] waits = FrameOf(FrameType.Call, new ViewCall(stream) { Waits = true }.Encode(), FrameFlags.Parts);
         byte[] grant = FrameOf(FrameType.Part, [0]);
-        byte[] usual = new byte[UsualFrameBytes];
         _toFollow.UnionWith(Enumerable.Range(0, views.Length));
         long bytes = 0;
         bool hasBegun = false, isWaiting = false, isAsking = false;
-        (byte[] frame, int filled, int owed, long grantedAt) = (usual, 0, 0, 0);
+        int owed = 0;
+        long grantedAt = 0;
         while (true)
         {
             if (_toFollow.Count > 0 && !isAsking)
@@ -118,21 +102,17 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
             else if (_toFollow.Count == 0 && !isWaiting)
                 await connection.WriteAsync(waits);
             (isAsking, isWaiting) = (_toFollow.Count > 0, isWaiting || _toFollow.Count == 0);
-            int length;
-            while (filled < (length = FrameBytes(frame.AsSpan(0, filled))))
-            {
-                if (length > frame.Length)
-                    Array.Resize(ref frame, length);
-                filled += await connection.ReadAsync(frame.AsMemory(filled)) is > 0 and var read ? read : throw new EndOfStreamException();
-            }
-
-            ReadOnlyMemory<byte> answer = AnswerIn(frame.AsMemory(0, length));
+            if (!await input.NextAsync(int.MaxValue))
+                throw new EndOfStreamException();
+            FrameHeader header = input.Header;
+            if (header.Type is not (FrameType.Answer or FrameType.Part))
+                throw new IOException(input.Text);
+            ReadOnlySpan<byte> answer = input.Borrow(int.MaxValue);
             if (answer.IsEmpty)
                 return;
             long now = Stopwatch.GetTimestamp();
             bytes += answer.Length;
-            Apply(answer.Span, now);
-            FrameHeader header = HeaderOf(frame);
+            Apply(answer, now);
             if (header.StreamId == AskingId)
             {
                 isAsking = false;
@@ -147,9 +127,6 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
                 await connection.WriteAsync(grant);
             }
 
-            // A long frame has a buffer of its own size, so only the usual one can have the start of the next.
-            frame.AsSpan(length..filled).CopyTo(usual);
-            (frame, filled) = (usual, filled - length);
             if (hasBegun || _toFollow.Count > 0)
                 continue;
             hasBegun = true;

@@ -44,7 +44,7 @@ public class AccessBench
         var options = new ServerOptions { ServerId = "bench", RpcAddress = "127.0.0.1:8300", Bootstrap = true };
         _runtime = ServerRuntime.Start(options, stores, TimeProvider.System, NullLogger.Instance);
         await _runtime.ReadAsync(ReadConsistency.Default, CancellationToken.None);
-        await ApplyAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode());
+        await ApplyAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode());
         string[] policies = [.. Enumerable.Range(0, 20).Select(static i => i.ToString(CultureInfo.InvariantCulture))];
         foreach (string id in policies)
             await ApplyAsync(new SetPolicy(new AclPolicyRecord { Id = id, Name = id, Rules = RulesOf(id) }, AclWrite.Put).Encode());

@@ -36,7 +36,7 @@ public class PlanBench
     [GlobalSetup]
     public void Setup()
     {
-        Apply(new SetFeatureLevel(FeatureLevel.Mesh).Encode());
+        Apply(new SetFeatureLevel(FeatureLevel.Floor).Encode());
         var json = new GoJsonReader("""{"Kind":"proxy-defaults","Config":{"protocol":"http"}}"""u8);
         Apply(new SetEntry(EntryRecord.Of(EntryKinds.Read(json.ReadAny(), DocumentSource.State, out _)!), _machine.Root.ConfigEntries.Index).Encode());
         for (int service = 0; service < Services; service++)
@@ -62,7 +62,7 @@ public class PlanBench
     public byte[] ConcernedAsChanges() =>
         CompactJson.BytesOf(json => PlanChanges.Write(json, _concerned.At(_changed), _concerned.ContentHash!, _concerned));
 
-    /// <summary>The same with the whole plan, which a proxy of 0.1.0 gets.</summary>
+    /// <summary>The same with the whole plan.</summary>
     [Benchmark]
     public byte[] ConcernedAsJson() => CompactJson.BytesOf(json => PlanJson.Write(json, _concerned.At(_changed).Plan!));
 

@@ -31,7 +31,7 @@ public class CertificateBench
     {
         _server = ServerRuntime.Start(new ServerOptions { ServerId = "s1", RpcAddress = "127.0.0.1:8300", Bootstrap = true },
             new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()), TimeProvider.System, NullLogger.Instance);
-        await _server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        await _server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         _serials = new SerialNumbers(_server);
         _authority = new BuiltInAuthority(_serials, TimeProvider.System);
         var providers = new Dictionary<string, IAuthorityProvider> { [BuiltInAuthority.Name] = _authority };

@@ -34,7 +34,7 @@ internal sealed class StoredCode(MappingClass owner, Mapping mapping)
         field.Since > 1 ? $"version < {field.Since} ? {field.Type.Zero} : "
         : field.Has(FieldStyle.Appended) ? $"{from}.AtEnd ? {field.Type.Zero} : " : "";
 
-    /// <summary>A record has the oldest version that holds all that it sets, so that older releases can read it.</summary>
+    /// <summary>A record has the oldest version that holds all that it sets, so that a new field changes no other record.</summary>
     private IEnumerable<string> WriteFields() =>
     [
         _later.Length > 0 ? $"byte version = {_later[0].Field!.Since - 1};" : "",

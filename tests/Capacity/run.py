@@ -18,7 +18,6 @@ from objects import KINDS
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("praetor", type=os.path.abspath, help="the binary")
-    parser.add_argument("--is-previous", action="store_true", help="the binary is release 0.5.0, which makes no digests of its state")
     stories = parser.add_subparsers(required=True, metavar="STORY")
 
     def add(module):
@@ -33,7 +32,7 @@ def main():
     add(unequal).add_argument("--cases", nargs="+", choices=unequal.CASES, default=list(unequal.CASES))
     add(below).add_argument("--rounds", type=int, default=5)
     options = parser.parse_args()
-    options.release = Release(options.praetor, options.is_previous)
+    options.release = Release(options.praetor)
     return play("capacity", options.story, options)
 
 

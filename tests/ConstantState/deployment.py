@@ -18,7 +18,7 @@ SERVERS = 3
 def create_agent(name, number, options, exits, settings):
     shape = Shape(options.memory * MIB, cores=2, ip_version=4)
     cgroup = None if options.no_cgroups else exits.enter_context(Cgroup(name, shape.memory_bytes))
-    host = Host(name, number, shape, Release(options.praetor, options.is_previous), cgroup)
+    host = Host(name, number, shape, Release(options.praetor), cgroup)
     agent = Agent(host, "dc1", settings.get("server", False))
     # The lab's disks are in memory, which the cgroup would have to pay for.
     data = f"{options.data}/{name}"

@@ -89,7 +89,6 @@ def story(options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("praetor", type=os.path.abspath, help="the binary")
-    parser.add_argument("--is-previous", action="store_true", help="the binary is release 0.5.0, which makes no digests of its state")
     parser.add_argument("--kinds", nargs="+", choices=KINDS, default=list(KINDS))
     parser.add_argument("--changes", type=int, default=100_000, help="of each kind")
     parser.add_argument("--memory", type=int, default=256, help="the MiB of each host")

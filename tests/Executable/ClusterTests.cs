@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Praetor.Tests.Executable;
 
 /// <summary>What happens to clusters at night, to three real servers and two agents under load: nothing that was acknowledged is lost, and all that clients were told fits together.</summary>
+[Essential]
 public sealed class ClusterTests
 {
     [Fact]

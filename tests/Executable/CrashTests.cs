@@ -8,6 +8,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Executable;
 
 /// <summary>What operators do to a server at night: kill it under load, and start it on what is left.</summary>
+[Essential]
 public sealed class CrashTests : IDisposable
 {
     private readonly TemporaryDirectory _data = new();

@@ -6,6 +6,7 @@ namespace Praetor.Tests.Executable;
 /// <summary>
 /// Locks while leaders die: never two holders, no delay cut short. PRAETOR_CHAOS_SECONDS makes it last; the record stands in tests/README.md.
 /// </summary>
+[Essential]
 public sealed class LockTests
 {
     private const int DefaultSeconds = 12;

@@ -9,6 +9,7 @@ namespace Praetor.Tests.Executable;
 /// What one agent has shown, the next one shows, too: a key is written without pause, read at one agent and then at another, while leaders are killed. PRAETOR_CHAOS_SECONDS makes it last; the record
 /// stands in tests/README.md.
 /// </summary>
+[Essential]
 public sealed class ReadOrderTests
 {
     private const int DefaultSeconds = 10;

@@ -9,6 +9,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Executable;
 
 /// <summary>Signals to a starting agent, and to commands that run in the background or as services.</summary>
+[Essential]
 public sealed partial class SignalTests
 {
     private const int SigInt = 2;

@@ -17,10 +17,10 @@ generated() {
   done
 }
 
-# The last release routes by accounts, so the judge must find its faults.
+# The last release can route by accounts, and the judge must find the faults of that.
 generated_previous() {
-  chart=${PRAETOR_PREVIOUS_CHART:?} install --set image.tag=previous --set mesh.enabled=true --set server.replicas=1 \
-    --set-json "mesh.configEntries=$permissive"
+  chart=${PRAETOR_PREVIOUS_CHART:?} install --set image.tag=previous --set mesh.enabled=true,mesh.routing=accounts \
+    --set server.replicas=1 --set-json "mesh.configEntries=$permissive"
   check "permissive mode may be used" eventually inside praetor config read -kind=mesh -name=mesh
   check "calls reach the wrong pod, the wrong port, and no pod of their own account" \
     run_seed 14 1 WrongPod WrongPort LostWithinAccount

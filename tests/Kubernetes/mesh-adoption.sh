@@ -33,7 +33,7 @@ spec:
       serviceAccountName: $1
       containers:
         - name: app
-          image: $image:0.6.0
+          image: $image:0.7.0
           args: [tini, -g, --, sh, -c, "sleep 10; cd /tmp; hostname >index.html; exec httpd -f -p 8080"]
           readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1, timeoutSeconds: 5}
           lifecycle: {preStop: {sleep: {seconds: 5}}}

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The story in which a mesh of the last release is upgraded and changes its routing, for stories.sh. It uses the callers of mesh.sh.
+# The story in which a mesh of the last release changes its routing and is upgraded, for stories.sh. It uses the callers of mesh.sh.
 : "${here:?}" "${image:?}" "${chart:?}"
 
 start_firewall() {
@@ -52,7 +52,7 @@ mix_sidecars() {
   local name
   roll_pods early
   for name in api other; do kubectl -n shop delete --wait=false "$(kubectl -n shop get pods -l "app=$name" -o name | head -n 1)"; done
-  eventually has_sidecars 'api 0.6.0,api previous,early 0.6.0,late previous,other 0.6.0,other previous'
+  eventually has_sidecars 'api 0.7.0,api previous,early 0.7.0,late previous,other 0.7.0,other previous'
   await_rollouts api other
   sleep 5
 }
@@ -78,32 +78,30 @@ follow_step() {
 
 replace_sidecars() { follow_step 1 && follow_step 2; }
 widen_policy() { follow_step 3 && obey_policies; }
-change_routing() { follow_step 4 && eventually has_new_routing deploy/late; }
+change_routing() { chart=$PRAETOR_PREVIOUS_CHART follow_step 4 && eventually has_new_routing deploy/late; }
 
 # A note does not change the doctor's exit code.
 has_no_note() { inside praetor doctor && fails says NOTE inside praetor doctor; }
 
 upgrade_in_place() {
-  chart=$PRAETOR_PREVIOUS_CHART install --set image.tag=previous,mesh.enabled=true
+  chart=$PRAETOR_PREVIOUS_CHART install --set image.tag=previous,mesh.enabled=true,mesh.routing=accounts
   chart=$PRAETOR_PREVIOUS_CHART follow kubernetes-mesh Switch Start
   check "the nodes admit only the port 20000" start_firewall
   check "they drop a call to another" is_dropped
   check "calls run over HTTP and TCP" undisturbed start_upgrade_calls
-  check "a connection is held" hold_connection
-  check "the chart is upgraded" undisturbed upgrade --set image.tag=
-  check "the connection has lasted" has_held_connection
-  check "old and new sidecars call each other" undisturbed mix_sidecars
-  check "the doctor advises the new routing" eventually says mesh.routing inside praetor doctor
   check "all sidecars are replaced" undisturbed replace_sidecars
   check "the policy is widened" undisturbed widen_policy
   check "a denied pod calls, too" undisturbed add_caller denied default true 1 api other
   check "the mesh has kept its routing" fails has_new_routing deploy/late
-  check "another connection is held" hold_connection
+  check "the new chart refuses that routing" fails upgrade --set image.tag=
+  check "a connection is held" hold_connection
   check "the routing changes" undisturbed change_routing
+  check "the chart is upgraded" undisturbed upgrade --set image.tag=
   check "the connection has lasted" has_held_connection
+  check "old and new sidecars call each other" undisturbed mix_sidecars
   check "a denied pod reaches no address" fails has_new_routing deploy/denied
   check "the called pods roll" undisturbed roll_pods api other
-  check "the doctor's advice has ended" eventually has_no_note
+  check "the doctor finds nothing" eventually has_no_note
   echo "        $(cat calls/early calls/late | wc -l) allowed calls, $(wc -l <calls/denied) others"
 }
 

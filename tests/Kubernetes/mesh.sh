@@ -30,7 +30,7 @@ metadata:
   labels: {pod: $1}
   annotations:
     $annotations
-spec: {serviceAccountName: $2, ${spec:-} containers: [{name: app, image: "$image:0.6.0", ${app:-args: [sleep, 1d]}}]}
+spec: {serviceAccountName: $2, ${spec:-} containers: [{name: app, image: "$image:0.7.0", ${app:-args: [sleep, 1d]}}]}
 END
 }
 
@@ -79,7 +79,7 @@ answers_of() { call_from "$1" -H 'Connection: close' "$2?[1-20]" | sort -u; }
 is_critical() { says other--shop-sidecar-proxy.probed at_server health/state/critical; }
 
 run_job() {
-  kubectl -n shop create job injected "--image=$image:0.6.0" --dry-run=client -o json -- curl -sSf http://api/ |
+  kubectl -n shop create job injected "--image=$image:0.7.0" --dry-run=client -o json -- curl -sSf http://api/ |
     jq '.spec.template |= (.metadata.annotations["consul.hashicorp.com/connect-inject"] = "true" | .spec.serviceAccountName = "web")' |
     kubectl create -f -
   kubectl -n shop wait --for=condition=Complete job injected --timeout=2m
@@ -180,7 +180,7 @@ add_caller() {
   chmod 755 "$work"
   mkdir -p calls
   chmod 777 calls
-  kubectl -n shop create deployment "$1" "--image=$image:0.6.0" "--replicas=$4" --dry-run=client -o json \
+  kubectl -n shop create deployment "$1" "--image=$image:0.7.0" "--replicas=$4" --dry-run=client -o json \
     -- tini -- sh -c "$loop" "$1" "${@:5}" |
     jq --arg account "$2" --arg inject "$3" --arg calls "$work/calls" '.spec.template |=
       (.metadata.annotations["consul.hashicorp.com/connect-inject"] = $inject | .spec.serviceAccountName = $account

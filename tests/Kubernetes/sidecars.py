@@ -31,7 +31,7 @@ def uptime():
 
 
 def seconds_to_start(name, annotations):
-    program = {"name": "app", "image": "localhost/praetor:0.6.0", "command": ["cat", "/proc/uptime"]}
+    program = {"name": "app", "image": "localhost/praetor:0.7.0", "command": ["cat", "/proc/uptime"]}
     metadata = {"name": name, "annotations": {f"consul.hashicorp.com/{key}": value for key, value in annotations.items()}}
     # The kubelet looks at its containers once a second.
     time.sleep(random.random())

@@ -14,10 +14,8 @@ def demand_equal(servers):
     for server, state in zip(servers, states, strict=True):
         if state != states[0]:
             violation(f"the archives of {server.name} and {servers[0].name} differ at the same index")
-    # The last release makes no digests, so a majority must be new.
-    new = [server for server in servers if not server.host.release.is_previous]
-    if len(new) > max(len(servers) // 2, 1):
-        await_equal_verdicts(new[0], [server.address for server in new])
+    if len(servers) > 1:
+        await_equal_verdicts(servers[0], [server.address for server in servers])
     say(f"{', '.join(server.name for server in servers)} have equal states")
 
 

@@ -61,8 +61,7 @@ def draw(seed, names, binary, previous=None):
         shapes[name] = Shape(memory_bytes, cores, dice.choice(versions), len(versions) > 1)
     releases = dict.fromkeys(names, Release(binary))
     if previous:
-        # Only a third run the last release, and none with the least memory, so that each seed tests the new one where that is hardest.
-        candidates = [name for name in names if shapes[name].memory_bytes > MEMORY_BYTES[0]]
-        for name in heapq.nlargest(len(names) // 3, candidates, key=lots.get):
+        # Only a third run the last release, so that each seed mostly tests the new one.
+        for name in heapq.nlargest(len(names) // 3, names, key=lots.get):
             releases[name] = Release(previous, is_previous=True)
     return {name: Drawn(shapes[name], releases[name]) for name in names}

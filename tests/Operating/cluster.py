@@ -31,10 +31,7 @@ def until(what, holds, patience=PATIENCE):
 
 
 def await_equal_states(server, token):
-    """The servers of a datacenter must find their states equal, unless there is only one. Release 0.5.0 does not compare them."""
-    if until("an answer", lambda: server.ask("GET", "operator/state", token))[0] == 404:
-        return
-
+    """The servers of a datacenter must find their states equal, unless there is only one."""
     def comparison():
         status, body = server.ask("GET", "operator/state", token)
         if status != 200:

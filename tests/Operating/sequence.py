@@ -70,7 +70,7 @@ class Sequence:
         print(f"only {copy} is left")
         shutil.move("cluster", f"lost{len(self.copies)}.{time.monotonic_ns()}")
         shutil.copytree(copy, "cluster")
-        # As older releases advised.
+        # An operator may also delete the cluster's record of this folder.
         if self.dice.random() < 0.5 and not self.cluster.unfinished():
             print("the key praetor/init is deleted")
             self.cluster.servers[0].ask("DELETE", "kv/praetor/init", self.cluster.token)

@@ -89,8 +89,7 @@ class Judge:
         """Whenever an answer has changed, its index must have risen, and its watcher must have woken."""
         for (reader, question), old in before.items():
             new = after[reader, question]
-            is_exempt = WITHOUT_INDEX.search(question.path) or reader.agent.host.release.is_previous
-            if is_exempt or new[:2] == old[:2] or not (old.index and new.index):
+            if WITHOUT_INDEX.search(question.path) or new[:2] == old[:2] or not (old.index and new.index):
                 continue
             if new.index <= old.index:
                 self.report("a change without a higher index", reader, question.path, old.body, new.body)

@@ -11,6 +11,13 @@ public sealed class SlowAttribute : Attribute, ITraitAttribute
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Tier", "Slow")];
 }
 
+/// <summary>Marks a test or a class of the second tier that CI runs for each change, because it guards data, locks or access.</summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+public sealed class EssentialAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Essential", "true")];
+}
+
 /// <summary>Runs a test or a class in both tiers: with few seeds in the first, and with its usual number in the second.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 public sealed class SeededAttribute : Attribute, ITraitAttribute

@@ -17,7 +17,7 @@ public class DroppedTaskTests
     /// <summary>Fields whose task is awaited while it matters, or handles all its exceptions.</summary>
     private static readonly string[] s_awaited =
     [
-        "AgentProxies._draining", "Expectation._answer", "FeatureLevelDuty._raising",
+        "AgentProxies._draining", "Expectation._answer", "FeatureLevelDuty._raising", "HistoryDuty._starting",
         "HeldLock.<Lost>k__BackingField", "HistoryDuty._setting", "Http1Body._filling", "Http1Call._sending", "Http1Output._interim",
         "KeyCache._fetching", "KeyStream._receiving", "MemoryGuard._collection", "OsServiceProbe._asking",
         "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",

@@ -1,9 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Proxies;
+using Praetor.Core.Acl;
 using Praetor.Core.Gossip;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Routing;
 using Praetor.Tests.Host;
 using Praetor.Tests.Support;
@@ -16,7 +20,7 @@ namespace Praetor.Tests.Upgrade;
 /// </summary>
 public sealed class PreviousDataTests
 {
-    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab", "5ce09f64", "5495f539"];
+    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab", "5ce09f64", "5495f539", "26afa33c"];
 
     [Theory]
     [InlineData("86b87079", "primary")]
@@ -43,6 +47,11 @@ public sealed class PreviousDataTests
     [InlineData("5495f539", "young")]
     [InlineData("5495f539", "peer")]
     [InlineData("5495f539", "moved")]
+    [InlineData("26afa33c", "primary")]
+    [InlineData("26afa33c", "secondary")]
+    [InlineData("26afa33c", "young")]
+    [InlineData("26afa33c", "peer")]
+    [InlineData("26afa33c", "moved")]
     public async Task A_server_goes_on_with_the_data_directory_of_a_release(string release, string server)
     {
         using var recording = new Recording(release);
@@ -183,6 +192,28 @@ public sealed class PreviousDataTests
         });
 
         Assert.Equal(["meshed-sidecar-proxy"], proxies);
+    }
+
+    [Fact]
+    public async Task The_stored_key_seals_the_marks_of_proxies()
+    {
+        using var recording = new Recording(Recording.Previous);
+        const string Path = "internal/mesh/mark/far-sidecar-proxy?subject=sfar";
+        await using HostedAgent agent = await recording.StartAsync("young");
+
+        await AssertAnswersAsync(recording, agent, [recording.AnswersOf("young").Single(static read => read.Name == Path)]);
+    }
+
+    [Fact]
+    public async Task The_stored_remote_clusters_of_an_Envoy_are_read()
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using var stored = new KeptFarPlans(recording.PathOf("young"), static (_, _) => true, new ManualTime(), NullLogger.Instance);
+        var proxy = new PlanRequest("young", "far-sidecar-proxy", "dc3", false, "consul");
+
+        ProxyPlan? plan = stored.Find(proxy, recording.Token, recording.Token, Caller.Unrestricted);
+
+        Assert.Contains(".dc1.", Assert.Single(plan!.Clusters).Name, StringComparison.Ordinal);
     }
 
     /// <summary>No catalog knows these ports. Without the stored ones, iron would get the lower, because it is listed first.</summary>

@@ -29,24 +29,20 @@ public sealed class RefusedEnvoyUpgradeTests
         await PutAsync(Agent(), "/v1/agent/service/register", "{'Name':'db','Port':1,'Connect':{'SidecarService':{}}}");
         await CreateTokenAsync(Agent());
         await using (ScriptedEnvoy old = Connect(Agent()))
+        {
             await old.StartAsync();
+            await old.UntilAsync(() => _held.Values.Count(static each => AccessMark.In(each.Version) is not null) == 2);
+        }
+
         string listener = TextOfListeners();
 
         await DeleteTokenAsync(Agent());
         cluster.Program = null;
         for (int agent = 0; agent <= Client; agent++)
             await RestartAsync(cluster, agent);
-        await using (ScriptedEnvoy unmarked = await ReconnectAsync(Agent(), "None"))
-        {
-            await CreateTokenAsync(Agent());
-            Assert.Equal((StatusCode.Unavailable, 0), ((await unmarked.EndAsync()).Code, unmarked.Responses.Count));
-        }
+        await using (await ReconnectAsync(Agent(), "Watched"))
+            Assert.Equal(listener, TextOfListeners());
 
-        await using (ScriptedEnvoy served = Connect(Agent()))
-            await served.UntilAsync(() => _held.Values.Count(static each => AccessMark.In(each.Version) is not null) == 2);
-        Assert.Equal(listener, TextOfListeners());
-
-        await DeleteTokenAsync(Agent());
         await RestartAsync(cluster, Client);
         await using ScriptedEnvoy marked = await ReconnectAsync(Agent(), "Watched");
         await IntendAsync(Agent(), "deny");

@@ -10,7 +10,7 @@ namespace Praetor.Tests.Upgrade;
 
 /// <summary>
 /// A cluster of the previous release becomes one of this release, agent by agent, with access control on, while clients write,
-/// hold a lock and call through the mesh.
+/// hold a lock and call through the mesh. Before the last server, it goes back once.
 /// <c>.ci/upgrade</c> passes the previous release's executable in PRAETOR_PREVIOUS.
 /// </summary>
 public sealed class UpgradeTests
@@ -41,24 +41,19 @@ public sealed class UpgradeTests
         Task[] writing = [.. cluster.Agents.Select((_, agent) => WriteAsync(cluster, agent, ending.Token))];
 
         // The leader last, as upgrades.md says, then the client agents. One that comes first has old servers.
-        cluster.Program = null;
         int leader = await cluster.LeaderAsync();
         int[] servers = [.. Enumerable.Range(0, 3).Where(server => server != leader), leader];
         int[] order = isClientFirst ? [3, .. servers, 4] : [.. servers, 3, 4];
-        List<AgentProcess> upgraded = [];
+        int[] beforeLastServer = order[..Array.IndexOf(order, leader)];
+        HashSet<int> oldServers = [.. servers];
+        foreach (int agent in beforeLastServer)
+            await RestartAsync(agent, program: null);
+        // The way back ends with the last server. One of this release has led before, so the others must read what it wrote.
+        await LeadAsync(cluster, servers[0]);
+        foreach (int agent in beforeLastServer.Reverse())
+            await RestartAsync(agent, previous);
         foreach (int agent in order)
-        {
-            users.BeginRestart(agent);
-            await cluster.Agents[agent].TerminateAsync();
-            cluster.Start(agent);
-            upgraded.Add(cluster.Agents[agent]);
-            await cluster.WaitUntilWholeAsync();
-            await AssertMixedClusterWorksAsync(cluster);
-            await users.AssertUndisturbedAsync();
-            int oldServers = order.Skip(upgraded.Count).Count(servers.Contains);
-            await upgraded[0].WaitAsync(
-                async () => (await ReleasesAsync(upgraded[0])).Count(each => each == old) == oldServers, "releases that differ");
-        }
+            await RestartAsync(agent, program: null);
 
         await ending.CancelAsync();
         await Task.WhenAll(writing);
@@ -71,9 +66,38 @@ public sealed class UpgradeTests
             Assert.DoesNotContain(_acknowledged, write => stored.GetValueOrDefault(write.Key) != write.Value);
             Assert.True(!agent.Output.Contains("[ERROR]", StringComparison.Ordinal), agent.Output);
         }
+
+        async Task RestartAsync(int agent, string? program)
+        {
+            users.BeginRestart(agent);
+            await cluster.Agents[agent].TerminateAsync();
+            cluster.Program = program;
+            cluster.Start(agent);
+            if (program is null)
+                oldServers.Remove(agent);
+            else if (servers.Contains(agent))
+                oldServers.Add(agent);
+            await cluster.WaitUntilWholeAsync();
+            await AssertMixedClusterWorksAsync(cluster);
+            await users.AssertUndisturbedAsync();
+            AgentProcess asked = cluster.Agents[agent];
+            await asked.WaitAsync(async () => (await ReleasesAsync(asked)).Count(each => each == old) == oldServers.Count, "the releases");
+        }
     }
 
-    /// <summary>Through each agent, rights are enforced and the writes of the previous release's feature level are accepted.</summary>
+    private static async Task LeadAsync(ClusterOfProcesses cluster, int server)
+    {
+        AgentProcess agent = cluster.Agents[server];
+        string id = File.ReadAllText(Path.Combine(cluster.DataOf(server), "node-id"));
+        await agent.WaitAsync(async () =>
+        {
+            using HttpResponseMessage asked = await agent.Http.PostAsync($"/v1/operator/raft/transfer-leader?id={id}", null);
+            return await cluster.LeaderAsync() == server;
+        }, "a leader of this release");
+        await AssertMixedClusterWorksAsync(cluster);
+    }
+
+    /// <summary>Through each agent, rights are enforced and writes of several kinds are accepted.</summary>
     private static async Task AssertMixedClusterWorksAsync(ClusterOfProcesses cluster)
     {
         foreach (AgentProcess agent in cluster.Agents)

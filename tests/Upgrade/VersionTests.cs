@@ -51,18 +51,4 @@ public sealed class VersionTests
         string commit = Path.Exists(Path.Combine(Repository.Top(), ".git")) ? "[0-9a-f]{8}(-dirty)?" : ".+";
         Assert.Matches($"\nBuild Date 2[^\n]+Z\n[^\n]+\nPraetor v{ProductVersion.Own}\nRevision {commit}\n", shown);
     }
-
-    [Theory]
-    [InlineData("""{"Servers":{"a":{"PraetorVersion":"0.2.0+1"},"b":{"PraetorVersion":"0.1.0"},"c":{"PraetorVersion":""}}}""", "[]")]
-    [InlineData("""{"Servers":{"a":{},"b":{},"c":{}}}""", """[{"Tags":{"id":"a","praetor":"0.2.0+1"}},{"Tags":{"id":"b"}}]""")]
-    public async Task Autopilot_state_shows_the_releases_under_a_new_and_an_old_leader(string state, string members)
-    {
-        await using var agent = new FakeAgent();
-        agent.Answer("GET /v1/operator/autopilot/state", state).Answer("GET /v1/agent/members", members);
-        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address));
-
-        Assert.Equal(0, await console.RunAsync("operator", "autopilot", "state"));
-        Assert.Equal(["      Praetor:         0.2.0+1", "      Praetor:         0.1.0", "      Praetor:         unknown"],
-            console.Output.Split('\n').Where(static line => line.Contains("Praetor:", StringComparison.Ordinal)));
-    }
 }

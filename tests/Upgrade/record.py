@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lets a release write every kind of object, and packs what it has stored and answered as NAME.tar.gz beside this script.
 
-Usage: record.py PROGRAM NAME. Needs openssl. README.md describes the result.
+Usage: record.py PROGRAM NAME. Needs openssl and grpcurl. README.md describes the result.
 """
 
 import base64
@@ -23,6 +23,7 @@ from typing import Any
 TOKEN = "0a0a0a0a-0000-4000-8000-000000000001"
 NETWORK = "127.253.31"
 LARGE_BYTES = 700_000
+PROTOS = Path(__file__).resolve().parents[2] / "api" / "Grpc" / "Protos"
 
 # Members of answers that tell how an agent runs, and not what it has stored.
 VOLATILE = {"State", "StreamStatus", "LastContact", "KnownLeader"}
@@ -263,6 +264,24 @@ def write_consul2(server: Agent, tag: str, public_key: str) -> None:
     server.reads += [f"catalog/node/ports-{tag}", f"acl/token/{token}", f"acl/auth-method/naming-{tag}"]
 
 
+def write_envoy_files(agent: Agent) -> None:
+    """The key of the marks, and the clusters that an Envoy has in another datacenter. grpcurl stands in for the Envoy."""
+    proxy = "far-sidecar-proxy"
+    upstream = {"DestinationName": "db-log", "Datacenter": "dc1", "LocalBindPort": 9191}
+    agent.put("agent/service/register", {"Name": "far", "Port": 80, "Connect": {"SidecarService": {"Proxy": {"Upstreams": [upstream]}}}})
+    agent.wait_for(f"internal/mesh/mark/{proxy}?subject=sfar")
+    node = base64.b64encode(bytes([0x0A, len(proxy)]) + proxy.encode()).decode()
+    request = json.dumps({"node": node, "type_url": "type.googleapis.com/envoy.config.cluster.v3.Cluster"})
+    command = ["grpcurl", "-plaintext", "-import-path", str(PROTOS), "-proto", "discovery.proto", "-H", f"x-consul-token: {TOKEN}",
+               "-d", "@", f"{agent.address}:8502", "envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as envoy:
+        try:
+            print(request, file=envoy.stdin, flush=True)
+            until("the clusters of an Envoy", (agent.data / "proxies" / "far.envoys").exists)
+        finally:
+            envoy.kill()
+
+
 def import_service(server: Agent, peer: Agent, tag: str) -> None:
     peer.put("catalog/register", {"Node": "far", "Address": "192.0.2.4", "Service": {"Service": f"far-{tag}", "Port": 1}})
     exports = [{"Name": "*", "Consumers": [{"Peer": "west"}]}]
@@ -313,13 +332,6 @@ class Recording:
             agent.process.kill()
             agent.process.wait()
 
-    def write_first_release(self) -> None:
-        server = self.start_server("primary", {}, {})
-        write_basics(server, "snapshot")
-        server.snapshot()
-        write_basics(server, "log")
-        write_agent_files(server)
-
     def write_all(self) -> None:
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=door.example",
             "-keyout", "door.key", "-out", "door.pem")
@@ -331,7 +343,7 @@ class Recording:
         joins = {"retry_join_wan": [primary.address]}
         proxies = {"connect": {"proxy": "built-in"}}
         secondary = self.start_server("secondary", {**federated, **copies, "datacenter": "dc2"}, {**joins, **proxies})
-        young = self.start_server("young", {**federated, **copies, **ranges, "datacenter": "dc3"}, joins)
+        young = self.start_server("young", {**federated, **copies, **ranges, "datacenter": "dc3"}, {**joins, "ports": {"grpc": 8502}})
         peer = self.start_peer(public_key)
         restore_own_archive(peer)
         token = primary.ask("POST", "peering/token", {"PeerName": "east"})["PeeringToken"]
@@ -365,6 +377,7 @@ class Recording:
         until("a scheduled backup", lambda: any((peer.data / "backups").glob("*.snap")))
         until("the setup of a proxy", lambda: any((secondary.data / "proxies").glob("*.json")))
         until("the cluster id of a client agent", Path("client/serf/cluster").exists)
+        write_envoy_files(young)
         self.give_out_ports()
         self.move()
 
@@ -444,11 +457,8 @@ def pack(target: Path, files: dict[str, bytes]) -> None:
             packed.addfile(entry, io.BytesIO(kept))
 
 
-def record(recording: Recording, has_everything: bool) -> dict[str, bytes]:
-    if has_everything:
-        recording.write_all()
-    else:
-        recording.write_first_release()
+def record(recording: Recording) -> dict[str, bytes]:
+    recording.write_all()
     time.sleep(3)  # Agents sync, and duties write what follows from the last changes.
     agents = {agent.name: {"Settings": agent.settings, "Answers": agent.answers()} for agent in recording.agents}
     primary = recording.agents[0]
@@ -466,10 +476,9 @@ def record(recording: Recording, has_everything: bool) -> dict[str, bytes]:
 def main(program: str, name: str) -> None:
     recording = Recording(str(Path(program).resolve()))
     target = Path(__file__).resolve().with_name(f"{name}.tar.gz")
-    has_everything = b" acl " in subprocess.run([program, "-help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False).stdout
     with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
         try:
-            pack(target, record(recording, has_everything))
+            pack(target, record(recording))
         except OSError:
             for agent in recording.agents:
                 print(f"--- {agent.name}\n{Path(f'{agent.name}.log').read_text()[-2000:]}", file=sys.stderr)

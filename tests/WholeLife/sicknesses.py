@@ -71,7 +71,7 @@ class Sicknesses:
         self.clients = [agent for agent in world.clients if agent.datacenter == "dc1"]
 
     def deal(self) -> Iterator[str]:
-        # This one is judged beside servers of the last release, too.
+        # The shortest life has only one sickness, so the most valuable comes first.
         yield "hung-follower"
         while True:
             yield from self.dice.sample(list(SICKNESSES), len(SICKNESSES))
@@ -91,19 +91,14 @@ class Sicknesses:
         until("dc1 is healthy", self.is_healthy)
         self.vitals.prepare()
         sick = insist(self.choose, sickness.role, dice)
-        if not sick:
-            say(f"sickness: {name} is left out, because its hosts run the last release")
-            return
         demands = self.demands_of(sickness, sick)
-        say(f"sickness: {name} at {' '.join(agent.name for agent in sick)}{'' if demands.healthy else ', without limits'}")
+        say(f"sickness: {name} at {' '.join(agent.name for agent in sick)}")
         self.done[name] += 1
         with spared(self.clients), self.vitals.guarding(demands), getattr(self, f"with_{sickness.fault}")(dice, *sick):
             ends = time.monotonic() + sickness.seconds
-            if demands.healthy:
-                self.vitals.demand_progress(demands, "deny")
+            self.vitals.demand_progress(demands, "deny")
             time.sleep(max(0, ends - time.monotonic()))
-            if demands.healthy:
-                self.vitals.demand_progress(demands, "allow")
+            self.vitals.demand_progress(demands, "allow")
 
     def is_healthy(self) -> bool:
         self.world.revive()
@@ -117,22 +112,12 @@ class Sicknesses:
         if role == "leader":
             return [leader]
         followers = [server for server in self.servers if server is not leader]
-        candidates = {
-            "follower": of_new_release(followers) or followers,
-            "server": of_new_release(self.servers),
-            "client": of_new_release(self.clients),
-        }[role]
-        # An agent of the last release shows no wrong clock of its server, because it gets no new sidecar.
-        clients = of_new_release(self.clients) if role == "server" else self.clients
-        used = [agent for agent in candidates if any(uses(client, agent) for client in clients)]
-        return [dice.choice(used or candidates)] if candidates else []
+        candidates = {"follower": followers, "server": self.servers, "client": self.clients}[role]
+        used = [agent for agent in candidates if any(uses(client, agent) for client in self.clients)]
+        return [dice.choice(used or candidates)]
 
     def demands_of(self, sickness: Sickness, sick: list[Agent]) -> Demands:
         others = [agent for agent in self.servers + self.clients if agent not in sick or sickness.fault == "silent_resolver"]
-        if of_new_release(self.servers) != self.servers:
-            is_behind = sickness.fault in DISK_FAULTS and sickness.role == "follower" and of_new_release(sick) == sick
-            is_judged = is_behind or sickness.fault == "silent_resolver"
-            return Demands(self.clients if is_judged else [], [])
         if sickness.role == "servers":
             return Demands(sick + others, [], write_seconds=30, current_seconds=30, attempt_seconds=30, writes_between=0,
                            needs_every_read=True)
@@ -184,17 +169,16 @@ class Sicknesses:
 
     @contextlib.contextmanager
     def with_wrong_clock(self, dice: random.Random, agent: Agent) -> Iterator[None]:
-        """New sidecars get their certificates meanwhile. An agent of the last release would keep one from the future."""
+        """New sidecars get their certificates meanwhile."""
         source = self.vitals.new_source
-        ways = {client: Way(client.name, 9220, source, "api") for client in of_new_release(self.clients)}
+        ways = {client: Way(client.name, 9220, source, "api") for client in self.clients}
         services = {client: meshed(client.host, source, 20, [way]) for client, way in ways.items()}
         with wrong_clock(agent.host, told(dice.choice([-DAY_SECONDS, -600, 600, DAY_SECONDS, DAY_SECONDS]), "s off")):
             registering = [spawn(insist, register, client, service) for client, service in services.items()]
             yield
         for thread in registering:
             thread.join()
-        if ways:
-            demand_all(CERTIFICATE_SECONDS, {f"the new sidecar at {way.host} works": partial(self.passes, way) for way in ways.values()})
+        demand_all(CERTIFICATE_SECONDS, {f"the new sidecar at {way.host} works": partial(self.passes, way) for way in ways.values()})
         for client, service in services.items():
             insist(deregister, client, service)
 
@@ -214,10 +198,6 @@ def spared(clients: list[Agent]) -> Iterator[None]:
 def told(amount: float, unit: str) -> float:
     say(f"  {amount} {unit}")
     return amount
-
-
-def of_new_release(agents: list[Agent]) -> list[Agent]:
-    return [agent for agent in agents if not agent.host.release.is_previous]
 
 
 def uses(client: Agent, server: Agent) -> bool:

@@ -61,7 +61,7 @@ public enum FrameFlags : byte
     /// <summary>The body has the format of <see cref="CompressedBody"/>.</summary>
     Compressed = 1,
 
-    /// <summary>On a call: the caller takes parts. Only for a server with <see cref="Features.Parts"/>.</summary>
+    /// <summary>On a call: the caller takes parts.</summary>
     Parts = 2,
 }
 

@@ -21,7 +21,7 @@ public enum Lane : byte
     AgentStream = 4,
 }
 
-/// <summary>Optional abilities of one side of the connection.</summary>
+/// <summary>Abilities of one side of the connection. Only compression is optional; 0.6.0 reads the other bits, too.</summary>
 [Flags]
 public enum Features : uint
 {
@@ -41,6 +41,9 @@ public enum Features : uint
 
     /// <summary>Understands <see cref="FrameType.Piece"/> on the lane of calls.</summary>
     Pieces = 8,
+
+    /// <summary>What both sides must have. Releases before 0.6.0 lack <see cref="Pieces"/>.</summary>
+    Required = Pulse | Parts | Pieces,
 }
 
 /// <summary>
@@ -55,6 +58,9 @@ public sealed partial record Hello
     /// <summary>Largest body of a hello, in bytes.</summary>
     public const int MaxBytes = 2048;
 
+    /// <summary>Follows the name of a peer that lacks <see cref="Features.Required"/>.</summary>
+    internal const string TooOld = "runs a release before 0.6.0: upgrade it to 0.6.0 first";
+
     private const int MaxIdCharacters = 128;
 
     /// <summary>Protocol version.</summary>
@@ -64,7 +70,7 @@ public sealed partial record Hello
     [Field(2)] public required Lane Lane { get; init; }
 
     /// <summary>Abilities of the caller.</summary>
-    [Field(3)] public Features Features { get; init; }
+    [Field(3)] public Features Features { get; init; } = Features.Required;
 
     /// <summary>True if the caller is a server.</summary>
     [Field(4)] public required bool IsServer { get; init; }
@@ -84,7 +90,7 @@ public sealed partial record Hello
     /// <summary>Id of the server the caller wants to reach; empty for any server.</summary>
     [Field(9)] public string WantedServerId { get; init; } = "";
 
-    /// <summary>Id of the caller's cluster; empty if it belongs to none. Older builds do not send it.</summary>
+    /// <summary>Id of the caller's cluster; empty if it belongs to none.</summary>
     [Field(10, FieldStyle.Appended)] public string ClusterId { get; init; } = "";
 
     /// <summary>True if the caller only asks for its certificate. It names no datacenter here: the request does.</summary>
@@ -124,7 +130,7 @@ public sealed partial record Hello
 /// <param name="Features">Abilities of the server.</param>
 /// <param name="ServerId">Node id of the server.</param>
 /// <param name="ServerName">Node name of the server.</param>
-/// <param name="ClusterId">Id of its cluster; empty if it belongs to none. Older builds do not send it.</param>
+/// <param name="ClusterId">Id of its cluster; empty if it belongs to none.</param>
 public sealed partial record Welcome([Field(1)] Features Features, [Field(2)] string ServerId, [Field(3)] string ServerName,
     [Field(4, FieldStyle.Appended)] string ClusterId = "")
 {

@@ -18,6 +18,12 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     /// <summary>Three retransmissions take about 2 s in a LAN. A busy server or a full link hardly causes so many in a row.</summary>
     private const int StuckRetransmits = 3;
 
+    /// <summary>
+    /// A client agent goes on sending calls to a silent server for this long, if they may wait. A paused server answers them later, but
+    /// completes no new handshake meanwhile. After that, the connection itself may be the cause.
+    /// </summary>
+    private const int ClientSilentTicks = 60;
+
     private readonly FrameSender _sender = new() { Transfer = new SlowTransfer(time) };
     private readonly SlowTransfer _receiving = new(time);
     private readonly CancellationTokenSource _closing = new();
@@ -31,7 +37,9 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     private ServerCallException? _closed;
     private EventLoop? _loop;
     private volatile Socket? _socket;
-    private bool _hasParts;
+    private int _keptSilentTicks;
+    private volatile bool _isSilent;
+    private volatile bool _isRetired;
     private long _armedFor = long.MaxValue;
     private long _lastUseAt = time.GetTimestamp();
     private uint _lastStreamId;
@@ -44,6 +52,12 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
 
     /// <summary>True after the connection has ended.</summary>
     public bool IsClosed => Volatile.Read(ref _closed) is not null;
+
+    /// <summary>True while the server owes the answer to a ping.</summary>
+    public bool IsSilent => _isSilent;
+
+    /// <summary>True if it has been silent for too long to take new calls. It ends with its last call.</summary>
+    public bool IsRetired => _isRetired;
 
     /// <summary>True while answers arrive over a slow link.</summary>
     public bool IsReceiving => _receiving.IsRunning && _receiving.Stillness < options.UnacknowledgedTimeout;
@@ -61,8 +75,9 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             using DialedConnection dialed = await dialer.DialAsync(to, lane, timeout, _closing.Token, loop).ConfigureAwait(false);
             // The wait on a loop takes no token.
             using CancellationTokenRegistration closing = dialed.Plain is NodeStream own ? _closing.Token.Register(own.Dispose) : default;
-            (_loop, _hasParts) = (loop, dialed.Welcome.Features.HasFlag(Features.Parts));
-            _sender.SendsPieces = dialed.Input.TakesPieces = options.HasPieces(lane, dialed.Welcome.Features);
+            _loop = loop;
+            _keptSilentTicks = dialer.IsServer ? 0 : ClientSilentTicks;
+            _sender.SendsPieces = dialed.Input.TakesPieces = lane == Lane.Calls;
             if (_sender.SendsPieces)
                 NodeStream.KeepQueueShort(dialed.Plain);
             _socket = NodeStream.SocketOf(dialed.Plain);
@@ -109,14 +124,14 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     /// <exception cref="ServerCallException">No answer arrived.</exception>
     /// <exception cref="ServerErrorException">The server answered with an error.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
-        byte method, ReadOnlyMemory<byte> request, PartReceiver? receiver, long dueAt, long timeout, CancellationToken cancellation)
+        byte method, ReadOnlyMemory<byte> request, CallHooks hooks, long dueAt, long timeout, CancellationToken cancellation)
     {
         if (request.Length > FrameInput.MaxLoopBytes && EventLoop.Current is not null)
             await Task.Yield();
         if (!_opened.Task.IsCompletedSuccessfully)
             await WaitAsync(_opened.Task, dueAt, timeout, cancellation).ConfigureAwait(false);
         PendingCall call;
-        while ((call = Start(method, request.Span, dueAt, receiver, timeout)) is { SentAt: FrameSender.NotAppended })
+        while ((call = Start(method, request.Span, dueAt, hooks, timeout)) is { SentAt: FrameSender.NotAppended })
         {
             Task room = _sender.WhenRoomAsync(request.Length, options.MaxQueuedCallBytes);
             await WaitAsync(room, dueAt, timeout, cancellation).ConfigureAwait(false);
@@ -167,7 +182,7 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     }
 
     /// <summary>Registers and sends a call. If the queue is full, <see cref="PendingCall.SentAt"/> says so.</summary>
-    private PendingCall Start(byte method, ReadOnlySpan<byte> request, long dueAt, PartReceiver? receiver, long timeout)
+    private PendingCall Start(byte method, ReadOnlySpan<byte> request, long dueAt, CallHooks hooks, long timeout)
     {
         PendingCall call;
         int underWay;
@@ -179,8 +194,8 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             do
                 _lastStreamId = _lastStreamId == SilenceWatch.PingStreamId - 1 ? 1 : _lastStreamId + 1;
             while (_calls.ContainsKey(_lastStreamId));
-            call = new PendingCall(_lastStreamId, request.Length, dueAt, timeout);
-            if (receiver is not null && _hasParts)
+            call = new PendingCall(_lastStreamId, request.Length, dueAt, timeout) { KeepsWaiting = hooks.KeepsWaiting };
+            if (hooks.Receiver is { } receiver)
                 call.Parts = new OpenCall(_sender, call.StreamId, _loop, options, null) { Receiver = receiver };
             _silence?.Called(request.Length);
             underWay = _calls.Count;
@@ -203,7 +218,10 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         if (_silence is null)
             return;
         lock (_gate)
+        {
             _silence.Heard();
+            _isSilent = false;
+        }
     }
 
     /// <summary>A frame may find no call: that was cancelled while the frame was on its way.</summary>
@@ -295,17 +313,28 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
         // A ping would wait behind the bytes that a slow link has yet to take. If they do not move, TCP ends the connection.
         if (_sender.Transfer!.Stillness < options.SilenceTick || SocketProgress.HasUnsentBytes(_socket))
             return;
-        bool mustPing, isHung;
+        bool mustPing;
+        PendingCall[] unanswered;
         lock (_gate)
         {
             mustPing = _calls.Count > 0 && silence.Tick(_calls.Values.Sum(static call => (long)call.RequestBytes));
-            isHung = silence.IsOverdue;
+            _isSilent = silence.IsOverdue;
+            _isRetired |= silence.OverdueTicks >= _keptSilentTicks;
+            unanswered = _isSilent ? [.. _calls.Values] : [];
         }
 
         if (mustPing)
             _sender.TryAppend(FrameType.Call, 0, SilenceWatch.PingStreamId, default, int.MaxValue);
-        if (isHung)
+        foreach (PendingCall call in unanswered.Where(call => call.KeepsWaiting?.Invoke(to, _isRetired) != true))
+            GiveUp(call, new ServerCallException($"server {to.Id} at {to.Address} does not answer a ping", mayHaveRun: true));
+        if (_isRetired && HasNoCalls())
             Close("the server does not answer a ping", null);
+    }
+
+    private bool HasNoCalls()
+    {
+        lock (_gate)
+            return _calls.Count == 0;
     }
 
     private void ExpireCalls()

@@ -30,6 +30,9 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     /// <summary>Id of this server's cluster, as the next hello sends it.</summary>
     public string ClusterId => identity.ClusterId();
 
+    /// <summary>True if this node is a server.</summary>
+    public bool IsServer => identity.IsServer;
+
     /// <summary>Leads to the servers of other datacenters. Null: they are dialed directly.</summary>
     public IGatewayRoutes? Gateways { get; set; }
 
@@ -162,6 +165,8 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             await stream.WriteAsync(HelloBytes(to, lane), cancellation).ConfigureAwait(false);
             var input = new FrameInput(stream);
             Welcome welcome = await ReadWelcomeAsync(input, cancellation).ConfigureAwait(false);
+            if (!welcome.Features.HasFlag(Features.Required))
+                throw new InvalidDataException($"the server {Hello.TooOld}");
             (plain as NodeStream)?.ReadsOnLoop = true;
             // Each datacenter is a cluster of its own.
             return to.Datacenter.Length == 0 && identity.OtherCluster(to.Id, welcome.ClusterId) is { } reason

@@ -100,7 +100,7 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
     private async Task ReadAnswerAsync(Stream? reply, CancellationToken cancellation)
     {
         // After a partition TCP may stay silent for as long as the partition lasted. An early error lets the caller retry sooner.
-        TimeSpan longestSilence = reply is not null && connection.Welcome.Features.HasFlag(Features.Pulse) ? options.UnacknowledgedTimeout : Timeout.InfiniteTimeSpan;
+        TimeSpan longestSilence = reply is not null ? options.UnacknowledgedTimeout : Timeout.InfiniteTimeSpan;
         using var silent = time.Deadline(Timeout.InfiniteTimeSpan);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silent.Token, cancellation);
         FrameInput input = connection.Input;

@@ -23,6 +23,7 @@ internal sealed class PeerLink(
     private readonly Backoff _backoff = new(options.FirstDialPause, options.MaxDialPause);
     private volatile ClientConnection? _connection;
     private ClientConnection? _outdated;
+    private ClientConnection? _retired;
     private string _clusterId = "";
     private int _failures;
     private long _failedAt;
@@ -35,13 +36,14 @@ internal sealed class PeerLink(
     /// <inheritdoc cref="ClientConnection.IsStuck"/>
     public bool IsStuck => _connection is { IsClosed: false, IsStuck: true };
 
-    /// <summary>Counts a call, roughly. Under load it connects, and returns the connection once that is open; otherwise null.</summary>
-    public ClientConnection? TryGetIfBusy() => ++_calls > BusyCalls && TryGet() is { WasOpened: true } open ? open : null;
+    /// <summary>Counts a call, roughly. Under load it connects, and returns the connection while that works; otherwise null.</summary>
+    public ClientConnection? TryGetIfBusy() =>
+        ++_calls > BusyCalls && TryGet() is { WasOpened: true, IsSilent: false } open ? open : null;
 
     /// <summary>The connection, which may still be being established. Null if the last attempt failed too recently.</summary>
     public ClientConnection? TryGet()
     {
-        if (lane == Lane.Calls && _connection is { IsClosed: false } known)
+        if (lane == Lane.Calls && _connection is { IsClosed: false, IsRetired: false } known)
             return known;
         ClientConnection connection;
         ClientConnection? outdated = null;
@@ -50,7 +52,7 @@ internal sealed class PeerLink(
         {
             // The receiver assumes that all messages of a connection belong to the cluster that its hello named.
             bool isOutdated = lane == Lane.Messages && clusterId != _clusterId;
-            if (!isOutdated && _connection is { IsClosed: false })
+            if (!isOutdated && _connection is { IsClosed: false, IsRetired: false })
                 return _connection;
             bool mayPause = lane == Lane.Messages || number > 0;
             if (_isClosed || (mayPause && _failures > 0 && time.GetElapsedTime(_failedAt) < _backoff.After(_failures)))
@@ -58,6 +60,8 @@ internal sealed class PeerLink(
             connection = new ClientConnection(to, lane, options, time, log);
             if (isOutdated)
                 outdated = _outdated = _connection;
+            if (_connection is { IsRetired: true })
+                _retired = _connection;
             (_connection, _clusterId) = (connection, clusterId);
         }
 
@@ -83,6 +87,7 @@ internal sealed class PeerLink(
         lock (_gate)
             _isClosed = true;
         Renew("this node stops");
+        _retired?.Close("this node stops", null);
     }
 
     private async Task RunAsync(ClientConnection connection)
@@ -97,6 +102,8 @@ internal sealed class PeerLink(
                 return;
             if (_connection == connection)
                 _connection = null;
+            if (_retired == connection)
+                _retired = null;
             _failedAt = time.GetTimestamp();
             _failures = connection.WasOpened ? 0 : _failures + 1;
             if (_isClosed)

@@ -3,6 +3,11 @@ using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Rpc;
 
+/// <summary>The optional callbacks of a call.</summary>
+/// <param name="Receiver">Takes the parts that the server sends before its answer.</param>
+/// <param name="KeepsWaiting">Lets the call outlast the silence of its server.</param>
+internal readonly record struct CallHooks(PartReceiver? Receiver, SilencePolicy? KeepsWaiting);
+
 /// <summary>A call that waits for its answer. The thread that takes it from its connection's table ends it, once.</summary>
 internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt, long timeout) : IValueTaskSource<ReadOnlyMemory<byte>>
 {
@@ -19,6 +24,9 @@ internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt, l
 
     /// <summary>The time that it was given, in ticks of timestamps.</summary>
     public long Timeout => timeout;
+
+    /// <inheritdoc cref="CallHooks.KeepsWaiting"/>
+    public SilencePolicy? KeepsWaiting { get; init; }
 
     /// <summary>Its side of a call that takes parts.</summary>
     public OpenCall? Parts { get; set; }

@@ -79,11 +79,20 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(
         ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation) =>
-        CallAsync(to, method, request, null, timeout, cancellation);
+        CallAsync(to, method, request, default(CallHooks), timeout, cancellation);
 
     /// <inheritdoc/>
-    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(
         ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, PartReceiver? receiver, TimeSpan timeout,
+        CancellationToken cancellation) => CallAsync(to, method, request, new CallHooks(receiver, null), timeout, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, SilencePolicy keepsWaiting,
+        CancellationToken cancellation) => CallAsync(to, method, request, new CallHooks(null, keepsWaiting), timeout, cancellation);
+
+    private async ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, CallHooks hooks, TimeSpan timeout,
         CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -95,14 +104,14 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         for (int attempt = 1; ; attempt++)
         {
             // A call with parts lasts, and would keep a further connection open after the load has ended.
-            int number = receiver is null && to.Datacenter.Length == 0 && EventLoop.Current is EpollLoop loop
+            int number = hooks.Receiver is null && to.Datacenter.Length == 0 && EventLoop.Current is EpollLoop loop
                 ? loop.Number % _maxCallLinks
                 : 0;
             ClientConnection connection = (number > 0 ? LinkTo(to, Lane.Calls, number).TryGetIfBusy() : null)
                 ?? LinkTo(to, Lane.Calls).TryGet() ?? throw new ServerCallException("this node stops", mayHaveRun: false);
             try
             {
-                return await connection.CallAsync((byte)method, request, receiver, dueAt, ticks, cancellation).ConfigureAwait(false);
+                return await connection.CallAsync((byte)method, request, hooks, dueAt, ticks, cancellation).ConfigureAwait(false);
             }
             catch (ServerCallException lost) when (attempt == 1 && !lost.MayHaveRun && connection is { WasOpened: true, IsClosed: true })
             {

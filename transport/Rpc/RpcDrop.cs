@@ -15,7 +15,7 @@ public enum RpcDrop
     /// <summary>The hello is malformed.</summary>
     MalformedHello,
 
-    /// <summary>The caller uses another version of the protocol.</summary>
+    /// <summary>The caller uses another version of the protocol, or its release is too old.</summary>
     WrongVersion,
 
     /// <summary>The caller wants another datacenter, or sends Raft messages from one.</summary>

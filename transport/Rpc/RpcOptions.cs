@@ -127,14 +127,11 @@ public sealed record RpcOptions
     /// <summary>The same limit for a long answer that an agent passes on to a client, which may pause.</summary>
     public TimeSpan ReaderPauseTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>The unit in which a connection for calls counts the silence of its server: a ping after 4, and the end after 8.</summary>
+    /// <summary>The unit in which a connection for calls counts the silence of its server: a ping after 4, and a verdict after 8.</summary>
     public TimeSpan SilenceTick { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>True to compress large bodies if the other side supports it.</summary>
     public bool Compress { get; init; } = true;
-
-    /// <summary>True to send long calls and answers in pieces if the other side supports it, and to ask for the same.</summary>
-    public bool UsePieces { get; init; } = true;
 
     /// <summary>False for the sockets of the runtime also where there are event loops.</summary>
     public bool UseEventLoops { get; init; } = true;
@@ -151,10 +148,5 @@ public sealed record RpcOptions
     /// <summary>Interval of the empty frames that a server sends while it answers a stream.</summary>
     internal TimeSpan PulseInterval => UnacknowledgedTimeout / 3;
 
-    internal Features Features => Features.Pulse | Features.Parts
-        | (Compress ? Features.Compression : Features.None)
-        | (UsePieces ? Features.Pieces : Features.None);
-
-    /// <summary>True if long frames travel in pieces on this lane, with a peer that has these abilities.</summary>
-    internal bool HasPieces(Lane lane, Features ofPeer) => UsePieces && lane == Lane.Calls && ofPeer.HasFlag(Features.Pieces);
+    internal Features Features => Features.Required | (Compress ? Features.Compression : Features.None);
 }

@@ -44,7 +44,7 @@ internal sealed class RpcServerConnection(
             if ((_accepted = await GreetAsync(handshake).ConfigureAwait(false)) is null)
                 return;
             plain.ReadsOnLoop = _accepted.Hello.Lane is Lane.Calls or Lane.Messages;
-            if (options.HasPieces(_accepted.Hello.Lane, _accepted.Hello.Features))
+            if (_accepted.Hello.Lane == Lane.Calls)
                 NodeStream.KeepQueueShort(plain);
             await (plain.ReadsOnLoop ? ServeFramesAsync(_accepted) : ServeStreamAsync(_accepted)).ConfigureAwait(false);
         }
@@ -146,7 +146,7 @@ internal sealed class RpcServerConnection(
     {
         HeldShare share = held.Of(accepted.Role, socket.Client?.Address ?? IPAddress.None);
         void OnBroken(Exception cause) => Close(_isUnread ? RpcDrop.NotRead : null, "the caller does not read its answers");
-        bool hasPieces = options.HasPieces(accepted.Hello.Lane, accepted.Hello.Features);
+        bool hasPieces = accepted.Hello.Lane == Lane.Calls;
         var sender = new FrameSender(share.Answers) { SendsPieces = hasPieces, Transfer = _sending };
         sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression), OnBroken);
         _arriving = new ArrivingFrame(share.Arriving);
@@ -240,8 +240,7 @@ internal sealed class RpcServerConnection(
             var reply = new ReplyStream(accepted.Output, options, socket.Abort) { OnLong = onLong };
             Task taken = callee.TakeStreamAsync(accepted.Hello.Caller, (ServerMethod)method, header, _stream, reply, gone);
             bool mayPause = accepted.Hello.Lane == Lane.AgentStream || method == (byte)ServerMethod.CopyState;
-            bool isHeard = mayPause && accepted.Hello.Features.HasFlag(Features.Pulse);
-            await (isHeard ? reply.PulseAsync(taken, time, gone) : taken).ConfigureAwait(false);
+            await (mayPause ? reply.PulseAsync(taken, time, gone) : taken).ConfigureAwait(false);
         }
         catch (ServerErrorException refusal)
         {

@@ -184,6 +184,8 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
     /// <summary>Throws if a hello is refused. Returns <see cref="AcceptedConnection.NotServer"/>.</summary>
     private string? Judge(Hello hello)
     {
+        if (!hello.Features.HasFlag(Features.Required))
+            throw new RpcDropException(RpcDrop.WrongVersion, $"agent {Quoted(hello.NodeName)} {Hello.TooOld}");
         (RpcDrop whyNotServer, string? notServer) = JudgeRole(hello);
         (string id, string wanted) = (Quoted(identity.NodeId), Quoted(hello.WantedServerId));
         if (hello.IsNewcomer)

@@ -24,7 +24,10 @@ internal sealed class SilenceWatch
     private long _queuedBytes;
 
     /// <summary>True if the ping should have been answered.</summary>
-    public bool IsOverdue => _silentTicks >= _pingTick + TicksOfPing + _extraTicks;
+    public bool IsOverdue => OverdueTicks >= 0;
+
+    /// <summary>The ticks since it has become overdue; negative before that.</summary>
+    public long OverdueTicks => _silentTicks - (_pingTick + TicksOfPing + _extraTicks);
 
     /// <summary>Bytes have arrived.</summary>
     public void Heard() => (_silentTicks, _pingTick) = (0, TicksOfWaitingCall);

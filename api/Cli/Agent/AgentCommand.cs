@@ -4,6 +4,7 @@ using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Data;
 using Praetor.Api.Hosting.Move;
+using Praetor.Api.Hosting.Server;
 using Praetor.Api.Hosting.Shortages;
 using Praetor.Api.Logging;
 using Praetor.Api.Move;
@@ -99,7 +100,7 @@ internal sealed class AgentCommand : CliCommand
         {
             var moved = new MoveFiles(config.Keys.Text("data_dir"));
             moved.RefuseOrdinaryStart();
-            moved.PrepareOrdinaryStart(warnings);
+            moved.PrepareOrdinaryStart();
             isOfConsul = ConsulFiles.Protect(config, warnings);
         }
         catch (AgentStartException refused)
@@ -108,6 +109,8 @@ internal sealed class AgentCommand : CliCommand
         }
 
         Func<Guid> newId = config.DisableHostNodeId ? Guid.NewGuid : HostIdentity.NodeId;
+        if (DevStart.LooksFirst(config))
+            newId = () => DevStart.NodeIdOf(config);
         if (NodeIdFile.Resolve(config.NodeId, config.DataDirectory, newId, out var nodeId, isReadOnly: isOfConsul) is { } nodeIdError)
             return Fail(call, nodeIdError);
         return AgentProcess.RunAsync(

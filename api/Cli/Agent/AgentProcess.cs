@@ -228,7 +228,7 @@ internal sealed class AgentProcess
     private async Task<int?> ObeyAsync(AgentHost host, PosixSignal signal, CancellationToken cancellation)
     {
         ProcessLog.Caught(_log, AgentSignals.NameOf(signal));
-        switch (ShutdownRules.Decide(signal, _start.Config))
+        switch (ShutdownRules.Decide(signal, _start.Config, host.HasOtherServers))
         {
             case SignalOrder.Reload:
                 await ReloadAsync(host, cancellation).ConfigureAwait(false);

@@ -26,10 +26,18 @@ internal static class ShutdownRules
     public static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(15);
 
     /// <summary>Decides for a running agent.</summary>
-    public static SignalOrder Decide(PosixSignal signal, AgentConfig config) => signal switch
+    /// <param name="signal">The signal.</param>
+    /// <param name="config">The agent's configuration.</param>
+    /// <param name="hasOtherServers">True if it is one of several servers.</param>
+    public static SignalOrder Decide(PosixSignal signal, AgentConfig config, bool hasOtherServers = false)
     {
-        PosixSignal.SIGHUP => SignalOrder.Reload,
-        PosixSignal.SIGINT => config.SkipLeaveOnInterrupt ? SignalOrder.Stop : SignalOrder.Leave,
-        _ => config.LeaveOnTerminate ? SignalOrder.Leave : SignalOrder.Stop,
-    };
+        if (signal == PosixSignal.SIGHUP)
+            return SignalOrder.Reload;
+        bool isInterrupt = signal == PosixSignal.SIGINT;
+        // The log of a -dev agent ends with it, so the others must not wait for its vote.
+        if (config.DevMode && hasOtherServers && !config.Keys.IsSet(isInterrupt ? "skip_leave_on_interrupt" : "leave_on_terminate"))
+            return SignalOrder.Leave;
+        bool leaves = isInterrupt ? !config.SkipLeaveOnInterrupt : config.LeaveOnTerminate;
+        return leaves ? SignalOrder.Leave : SignalOrder.Stop;
+    }
 }

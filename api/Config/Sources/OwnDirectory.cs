@@ -23,10 +23,6 @@ internal static class OwnDirectory
     public static bool IsOfMove(AgentConfig config) =>
         config.Keys.Text("data_dir") is { Length: > 0 } data && config.DataDirectory == Path.Join(data, OfMove);
 
-    /// <summary>Returns the directory of a server's log. One that an older release began beside Consul's log stays there.</summary>
-    public static string OfRaft(string dataDirectory) =>
-        Path.Join(dataDirectory, "raft") is var shared && HasOwnRaftData(shared) ? shared : Path.Join(In(dataDirectory), "raft");
-
     /// <summary>True if a Raft directory has a vote, a log or a snapshot of this program.</summary>
     public static bool HasOwnRaftData(string raft) =>
         Find(raft, "wal", "vote") is not null || Find(raft, "wal", "*.log") is not null

@@ -46,7 +46,7 @@ internal static partial class DnsQueryCodec
         writer.Bytes(asker.Address);
         writer.Bytes(packet);
         EncodeHosts(ref writer, resolved);
-        // Older releases read no token, and no reader.
+        // Both fields are optional.
         if (asker.Token is { Length: > 0 } || asker.Reader is not null)
             writer.Text(asker.Token ?? "");
         if (asker.Reader is { } person)

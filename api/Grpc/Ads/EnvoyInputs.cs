@@ -72,13 +72,9 @@ internal sealed class EnvoyInputs : IAsyncDisposable
 
     /// <summary>Returns the plan that an Envoy may use; null while there is none.</summary>
     /// <exception cref="PermissionDeniedException">The token is refused.</exception>
-    /// <exception cref="RpcException">The server cannot plan for Envoy.</exception>
     public static ProxyPlan? PlanOf(Followed<ProxyPlan> state) => state switch
     {
         { Failure: { Rejection: Rejection.Forbidden } refusal } => throw new PermissionDeniedException(refusal.Text),
-        // Older servers ignore the parameter. Their plan lacks overrides and extensions, and may have its listeners closed.
-        { Value: { Envoy: null } } =>
-            throw EnvoyStatus.NotBuilt("a server of an older release has made the plan; Envoy needs all servers upgraded"),
         _ => state.Value,
     };
 

@@ -31,7 +31,7 @@ internal sealed class SecretResources(Translation work)
             return Message(("name", resource), ("sdsConfig", Message(("apiConfigSource", source), ("resourceApiVersion", "V3"))));
         }
 
-        // Earlier releases sent the names of the plan with another source. Envoy would await such a secret, and never ask for it.
+        // A secret gets another name with each source. Envoy would await one whose source has changed, and never ask for it.
         string entry = name.Split('/', 2)[^1];
         if (work.Envoy.CertificateFiles.FirstOrDefault(each => each.Name == name) is { CertificateFile: not "", KeyFile: not "" } files)
             return Add($"files/{entry}", "tlsCertificate", () => Files(files.CertificateFile, files.KeyFile));

@@ -14,6 +14,9 @@ internal static class ConsulFiles
 {
     private const string Guide = "the guide \"Move from Consul\" (moving.md)";
 
+    /// <summary>The files with the gossip keys.</summary>
+    public static IReadOnlyList<string> Keyrings { get; } = ["serf/local.keyring", "serf/remote.keyring"];
+
     /// <summary>Call it before anything is written. It copies nothing yet, because another agent may still use the directory.</summary>
     /// <param name="config">The agent's configuration.</param>
     /// <param name="warnings">Receives what the operator should know.</param>
@@ -29,7 +32,7 @@ internal static class ConsulFiles
             string? raft = OwnDirectory.FindConsulsRaftData(Path.Join(data, "raft"));
             if (raft is not null && config.Server && !config.DevMode)
             {
-                if (!OwnDirectory.HasOwnRaftData(OwnDirectory.OfRaft(data)))
+                if (!OwnDirectory.HasOwnRaftData(DataMigrations.RaftDirectoryOf(data)))
                 {
                     throw new AgentStartException($"the data directory has Consul's Raft data ({raft}). Praetor cannot read them, and this"
                         + " server would start empty. Nothing is changed. To move this cluster in place, set PRAETOR_MOVE_FROM to Consul's"
@@ -105,16 +108,10 @@ internal static class ConsulFiles
         Directory.Delete(draft, recursive: true);
         DurableFile.CreateDirectory(draft);
         DurableFile.Replace(Path.Join(draft, "node-id"), Encoding.ASCII.GetBytes(config.NodeId));
-        List<string> names = ["acl-tokens.json"];
-        // An older release has run here, so these files belong to the present cluster.
-        bool wasUsed = new FileInfo(Path.Join(data, DataLock.Name)).Length == 0;
-        if (wasUsed)
-            names.AddRange(["auto-config.json", "server_metadata.json", "serf/local.snapshot", "serf/remote.snapshot"]);
-        if (wasUsed && new DirectoryInfo(Path.Join(data, "proxies")) is { Exists: true } setups)
-            names.AddRange(Array.ConvertAll(setups.GetFiles("*.json"), static setup => $"proxies/{setup.Name}"));
+        List<string> names = ["acl-tokens.json", .. DataMigrations.FilesAmongConsuls(data)];
         // A stored key would win over that of the new cluster.
-        if (wasUsed || config.EncryptKey.Length == 0)
-            names.AddRange(["serf/local.keyring", "serf/remote.keyring"]);
+        if (config.EncryptKey.Length == 0)
+            names = [.. names.Union(Keyrings)];
         foreach (string name in names.FindAll(name => DurableFile.Exists(Path.Join(data, name))))
             DurableFile.Replace(Path.Join(draft, name), File.ReadAllBytes(Path.Join(data, name)));
         ConsulRegistrations.Copy(data, draft);

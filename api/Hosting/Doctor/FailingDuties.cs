@@ -10,7 +10,7 @@ namespace Praetor.Api.Hosting.Doctor;
 /// </summary>
 internal static class FailingDuties
 {
-    /// <summary>The names that are not in <see cref="RegistrationTroubles.Tag"/>, with commas. Release 0.5.0 reads only that one.</summary>
+    /// <summary>The names that are not in <see cref="RegistrationTroubles.Tag"/>, with commas.</summary>
     public const string Tag = "failing";
 
     private const int MaxInTag = 3;

@@ -29,10 +29,7 @@ internal sealed class ProxySymptoms(VisibleReports reports, Authorizer rights)
         foreach (RefusedProxy each in all.Take(Thresholds.NamedNodes))
         {
             string service = GoQuote.Quote(each.Proxy.Service);
-            Symptom symptom = Of(each.Proxy, $"of {service}, {each.Since}; {each.Refusal.Effect}", each.Kind);
-            yield return symptom;
-            if (symptom.Kind == SymptomKind.RefusedEnvoy)
-                yield return symptom with { Kind = SymptomKind.OutdatedEnvoy };
+            yield return Of(each.Proxy, $"of {service}, {each.Since}; {each.Refusal.Effect}", each.Kind);
         }
     }
 

@@ -140,12 +140,10 @@ internal sealed class GossipPools
         {
             (Member lan, _) = _context.Config.Server ? ServerOf(_context.Config, _clusterId) : (ClientOf(_context.Config), null);
             var tags = new SortedList<string, string>(lan.Tags.ToDictionary(), StringComparer.Ordinal);
-            // The marks alone would be read as those of an older release.
+            // The marks alone would claim that the agent has no tokens.
             if (_secrets is { } used
                 && OwnMember.WithIfRoom(tags, UsedSecrets.DetailsTag, used.Details).ContainsKey(UsedSecrets.DetailsTag))
                 OwnMember.WithIfRoom(tags, UsedSecrets.MarksTag, used.Marks);
-            if (_secrets is not null && _context.Config is { Server: false, Acl.Enabled: true })
-                OwnMember.WithIfRoom(tags, UsedSecrets.OlderTag, _secrets.Older);
             // The room is limited, so the most important tags come first.
             AddFinding(tags, KnownCluster.Tag);
             AddFinding(tags, RegistrationTroubles.Tag);
@@ -294,6 +292,7 @@ internal sealed class GossipPools
         SerfWanPort = config.Ports.SerfWan,
         WanAddress = config.Addresses.AdvertiseWan.ToString(),
         Bootstrap = config.Bootstrap,
+        IsDev = config.DevMode,
         BootstrapExpect = config.BootstrapExpect,
         AdvertiseReconnectTimeout = TextOf(config.Cluster.AdvertiseReconnectTimeout),
         AclsEnabled = config.Acl.Enabled,

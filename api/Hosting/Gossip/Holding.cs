@@ -17,7 +17,7 @@ internal enum Holder : byte
     /// <summary>A service or check that was registered through the API.</summary>
     Api = (byte)'a',
 
-    /// <summary>An Envoy, or a built-in proxy in a process of its own. Release 0.5.0 reads it as <see cref="Api"/>.</summary>
+    /// <summary>An Envoy, or a built-in proxy in a process of its own.</summary>
     Proxy = (byte)'p',
 
     /// <summary>A gRPC client that follows xDS without a proxy.</summary>

@@ -33,7 +33,7 @@ internal sealed class KeyChangeCalls(AgentContext context, GossipPools pools, Tl
     {
         if (!tls.Settings.VerifyServerHostname)
             return "encrypt_verify_changes needs tls.internal_rpc.verify_server_hostname";
-        string reason = serverId.Length == 0 ? "its sender runs an older release" : "its sender is no known server";
+        string reason = "its sender is no known server";
         // Several members may claim the id. A server of this datacenter is called at its LAN address.
         foreach (Member member in pools.LanServers().Concat(isWan ? pools.WanMembers.Where(each => OtherDatacenter(each).Length > 0) : []))
         {

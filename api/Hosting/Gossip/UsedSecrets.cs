@@ -16,8 +16,6 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>Has the entries of <see cref="Holding"/>. An agent without any lacks it.</summary>
     public const string HoldingsTag = "holds";
 
-    /// <summary>The agent and DNS tokens of a client, for the doctor of release 0.3.0.</summary>
-    public const string OlderTag = "uses_acl";
     public const string InitialManagement = "initial_management";
     public const int MaxAuthorities = 8;
 
@@ -39,10 +37,10 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>It uses a token that is no UUID, and so has no mark.</summary>
     public const char HasChosenToken = 'x';
 
-    /// <summary>It reports its <see cref="Holdings"/>, which release 0.4.0 does not.</summary>
+    /// <summary>It has ACLs, and reports its <see cref="Holdings"/>.</summary>
     public const char ReportsHoldings = 'h';
 
-    /// <summary>Its <see cref="Askers"/> are among them, which they are not in release 0.5.0.</summary>
+    /// <summary>Its <see cref="Askers"/> are among them.</summary>
     public const char ReportsAskers = 'a';
 
     private const int MarkLength = 10;
@@ -83,9 +81,6 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>The marks of the CAs that it trusts.</summary>
     public IEnumerable<string> Authorities => Marks.Split(',').Skip(1).SkipLast(1).Except(Tokens.Values);
 
-    public string Older => string.Join(',', new[] { AgentTokens.Agent, AgentTokens.Dns }
-        .Select(name => Tokens.GetValueOrDefault(name) ?? Tokens.GetValueOrDefault(AgentTokens.Default)));
-
     public bool HasKey => IsReported && !Marks.StartsWith(MarkOf(""), StringComparison.Ordinal);
 
     /// <summary>False for a client with <c>auto_encrypt</c>, too.</summary>
@@ -105,16 +100,9 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>Every member sees all marks, so a second hash shows that this node knows the secret.</summary>
     public static string ClaimOf(string node, string secret) => MarkOf(secret) + MarkOf($"{node} {secret}")[..6];
 
-    /// <summary>
-    /// Release 0.3.0 names two tokens, without claims: in a tag of clients. A server's are guessed from their places in a setup of init.
-    /// </summary>
-    public static UsedSecrets Of(Func<string, string?> tag)
-    {
-        string marks = tag(MarksTag) ?? "";
-        string older = tag(OlderTag) ?? (marks.Split(',') is [_, var agent, var dns, _, _, ..] ? $"{agent},{dns}" : ",");
-        string details = tag(DetailsTag) ?? (marks.Length > 0 ? $"{older},,,,,{VerifiesServers}" : "");
-        return new(marks, details) { Held = tag(HoldingsTag) ?? "" };
-    }
+    /// <summary>Reads the tags of a member.</summary>
+    public static UsedSecrets Of(Func<string, string?> tag) =>
+        new(tag(MarksTag) ?? "", tag(DetailsTag) ?? "") { Held = tag(HoldingsTag) ?? "" };
 
     public bool Has(char trait) => Details.AsSpan(Details.LastIndexOf(',') + 1).Contains(trait);
 

@@ -12,8 +12,8 @@ using Praetor.Transport.Sockets;
 namespace Praetor.Api.Hosting.GrpcPorts;
 
 /// <summary>
-/// The gRPC ports with their listeners. A port that cannot serve is only a warning, because earlier releases started with any
-/// settings for these ports. Call its methods only during the start.
+/// The gRPC ports with their listeners. A port that cannot serve is only a warning, because the rest of the agent works
+/// without it. Call its methods only during the start.
 /// </summary>
 internal sealed class GrpcApi
 {

@@ -5,7 +5,7 @@ using TlsSettings = Praetor.Transport.Tls.TlsSettings;
 namespace Praetor.Api.Hosting.GrpcPorts;
 
 /// <summary>
-/// The files of <c>tls.grpc</c>, and the certificate that a client agent gets from the servers. Earlier releases never read these files, so
+/// The files of <c>tls.grpc</c>, and the certificate that a client agent gets from the servers. Only gRPC needs these files, so
 /// unusable ones do not stop the start. Thread-safe.
 /// </summary>
 internal sealed class GrpcCertificate

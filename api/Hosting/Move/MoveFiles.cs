@@ -183,9 +183,8 @@ internal sealed class MoveFiles(string data)
     }
 
     /// <summary>Lets a switched host start as an ordinary one: it takes a <c>peers.json</c> from the usual place.</summary>
-    /// <param name="warnings">Receives what the operator should know.</param>
     /// <exception cref="AgentStartException">That file cannot be moved.</exception>
-    public void PrepareOrdinaryStart(List<string> warnings)
+    public void PrepareOrdinaryStart()
     {
         string peers = Path.Join(data, "raft", PeersName), ownRaft = Path.Join(Own, "raft");
         try
@@ -197,15 +196,6 @@ internal sealed class MoveFiles(string data)
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             throw new AgentStartException($"cannot move {peers} to {ownRaft}: {cause.Message} Move it there yourself", cause);
-        }
-
-        try
-        {
-            OfferUsualPaths();
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
-        {
-            warnings.Add($"The node id and peers.json are only in {Own}: {cause.Message}");
         }
     }
 

@@ -60,7 +60,7 @@ internal sealed class MoveMembers(Func<MoveState?> known, Func<IReadOnlyList<Mem
                 ["port"] = (address.Port + offset).ToString(CultureInfo.InvariantCulture),
                 ["vsn"] = "2",
                 ["build"] = ProductVersion.ConsulLevel,
-                [FeatureLevel.Tag] = FeatureLevel.Move.ToString(CultureInfo.InvariantCulture),
+                [FeatureLevel.Tag] = FeatureLevel.Supported.ToString(CultureInfo.InvariantCulture),
                 [DatacenterServer.ViewsTag] = "1",
                 [DatacenterServer.LeaderWatchTag] = "1",
             },

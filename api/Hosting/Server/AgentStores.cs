@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting.Data;
 using Praetor.Core;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
@@ -45,7 +46,7 @@ internal static class AgentStores
     public static string? DirectoryOf(AgentConfig config) =>
         config.DevMode || config.DataDirectory.Length == 0 ? null
         : OwnDirectory.IsOfMove(config) ? Path.Join(config.DataDirectory, "raft")
-        : OwnDirectory.OfRaft(config.Keys.Text("data_dir"));
+        : DataMigrations.RaftDirectoryOf(config.Keys.Text("data_dir"));
 
     private static ServerStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck, StartProgress progress)
     {

@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Background;
 using Praetor.Core.Ports;
@@ -15,6 +16,9 @@ internal static class DevStart
     /// <summary>True for a -dev agent that looks for a cluster before it forms one.</summary>
     public static bool LooksFirst(AgentConfig config) =>
         config is { DevMode: true, Bootstrap: false } && config.Cluster.RetryJoin.Count + config.Cluster.RetryJoinCloud.Count > 0;
+
+    /// <summary>Returns the node id of an agent that looks first. It is the same at each start, so that the agent regains its vote.</summary>
+    public static Guid NodeIdOf(AgentConfig config) => HostIdentity.Derive($"{config.NodeName} {config.Addresses.RpcAdvertise}");
 
     /// <summary>Returns the bootstrap of an agent that looks first; null for any other.</summary>
     public static DevBootstrap? BootstrapOf(AgentContext context, ServerRuntime server, GossipPools pools, IRpcClient calls)

@@ -41,7 +41,8 @@ internal sealed class ServerDuties
         AgentConfig config = context.Config;
         _levels = new FeatureLevelDuty(server, directory, config.NodeId, context.Time, _log);
         _history = new HistoryDuty(server, config.HistoryMaxBytes, context.Time, _log);
-        _history.PrecedeWrites(_levels);
+        _levels.PrecedeWrites();
+        _history.PrecedeWrites();
         SetUp = new ServerSetUp(server, context.Time);
         // The servers of a move answer from their copy before any duty runs, and Consul has set everything up.
         if (context.Setup.Move is null)

@@ -36,7 +36,11 @@ internal sealed class ServerFederation
             config.NodeId.GetHashCode(StringComparison.Ordinal), context.Time, context.LogOf("agent.server"), context.Meter)
         {
             MaxStreams = (int)(config.Limits.RpcMaxConnsPerClient * 0.9),
-            OnRouter = router => NodeCalls.WatchLeader(context, router, calls),
+            OnRouter = router =>
+            {
+                router.ShortenWait = RequestForwarder.ShortenWait;
+                NodeCalls.WatchLeader(context, router, calls);
+            },
             Probing = pools.Wan?.Loop is { } pool
                 ? new WanProbing(pool.Profile, () => pool.Servers, pool.ReachAsync, () => !server.Freshness.Contact.IsLost, context.Duties)
                 : null,

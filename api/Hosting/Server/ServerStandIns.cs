@@ -25,12 +25,15 @@ internal sealed class ServerStandIns
         {
             Includes = other => other.Id != context.Config.NodeId && !other.IsForeignTo(server.ClusterId),
         };
-        _others = new ServerRouter(directory, calls, context.Config.Raft.RpcHoldTimeout, Random.Shared.Next(), context.Time);
+        _others = new ServerRouter(directory, calls, context.Config.Raft.RpcHoldTimeout, Random.Shared.Next(), context.Time)
+        {
+            ShortenWait = RequestForwarder.ShortenWait,
+        };
         _duty = new StandIns(server, _others, calls, context.Time, context.LogOf("agent.server"));
         Http = new StandInForwarder(server.Freshness, AskAsync, StreamAsync);
         Own = new OwnRequests(AskAsync, context.Config.NodeName);
         Dns = new DnsStandIn(server.Freshness, _others);
-        Catalog = new RemoteCatalogAccess(_others, () => context.CallTimeout, context.Config.Acl.Enabled) { Directory = directory };
+        Catalog = new RemoteCatalogAccess(_others, () => context.CallTimeout, context.Config.Acl.Enabled);
     }
 
     /// <summary>For the requests of its clients.</summary>

@@ -33,10 +33,6 @@ internal static class AclRequests
             await request.RespondJsonAsync(json => write(json, AclRecord.Read<T>(result))).ConfigureAwait(false);
     }
 
-    /// <summary>Returns why a name or its format cannot be stored yet, or null.</summary>
-    public static ValueTask<string?> NameRefusalAsync(ApiRequest request, string name) =>
-        name.Length == 0 ? default : request.Services.Runtime.LevelRefusalAsync(FeatureLevel.Consul2);
-
     /// <summary>Rules for deletions. An unknown token gets the same answer as an unknown object (acl 4).</summary>
     public static RouteRules Deleting(RouteRules write, string kind) => write with { UnknownToken = NothingToDelete(kind) };
 

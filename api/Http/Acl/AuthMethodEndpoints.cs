@@ -83,8 +83,7 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
         string? refusal = Refusal(wanted)
             ?? (wanted.TokenLocality == "global" && !request.Options.IsPrimary ? "Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter" : null)
             ?? await logins.RefusalAsync(wanted.Type, wanted.ConfigJson).ConfigureAwait(false)
-            ?? TokenNames.Refusal(wanted, logins.ExampleOf(wanted.Type, wanted.ConfigJson))
-            ?? await AclRequests.NameRefusalAsync(request, wanted.TokenNameFormat).ConfigureAwait(false);
+            ?? TokenNames.Refusal(wanted, logins.ExampleOf(wanted.Type, wanted.ConfigJson));
         if (refusal is not null)
         {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);

@@ -230,8 +230,7 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
     private static async ValueTask SetAsync(ApiRequest request, TokenBody body, AclToken given, AclWrite write)
     {
         AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
-        if (await AclRequests.NameRefusalAsync(request, given.Name).ConfigureAwait(false) is { } refusal
-            || !body.Grants.TryFindRoles(tables, out string[] roles, out refusal!)
+        if (!body.Grants.TryFindRoles(tables, out string[] roles, out string? refusal)
             || !body.Grants.TryApply(given with { RoleIds = roles }, tables, given.IsLocal, out AclToken? wanted, out refusal!))
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
         else if (write == AclWrite.Update && tables.FindToken(given.AccessorId) is null && tables.FindSecret(given.AccessorId) is not null)

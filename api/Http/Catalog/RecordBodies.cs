@@ -56,7 +56,7 @@ internal static partial class RecordBodies
 
     /// <summary>
     /// These durations have two names, and a client may send 0 under the one that it does not use. The second name counts only with a
-    /// positive duration, because 0.5.0 accepted any value there.
+    /// positive duration, and any other value there is ignored.
     /// </summary>
     private static long ReadSpanOf(ref GoJsonReader json, string name, long current)
     {

@@ -57,7 +57,7 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
         GoJsonWriter json = request.BeginJson();
         json.BeginObject();
         Write("Findings", findings.FindAll(static each => !each.IsNote));
-        // Monitoring and older commands take every finding for a warning.
+        // Monitoring takes every finding for a warning.
         if (findings.FindAll(static each => each.IsNote) is { Count: > 0 } notes)
             Write("Notes", notes);
         json.EndObject();

@@ -134,10 +134,6 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
             string? refusal = fresh is { IsCompletedSuccessfully: true } ? await fresh.ConfigureAwait(false) : null;
             return server with { RefusedHandshake = GoQuote.Printable(refusal ?? "") };
         }
-        catch (ServerErrorException unknown) when (unknown.Message.EndsWith("is not known", StringComparison.Ordinal))
-        {
-            return server with { IsOlder = true };
-        }
         catch (Exception lost)
             when (lost is ServerCallException or ServerErrorException or InvalidDataException or OperationCanceledException)
         {

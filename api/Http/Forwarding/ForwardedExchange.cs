@@ -38,9 +38,9 @@ internal abstract class ForwardedExchange(ForwardedRequest given, string? stream
 
     public abstract void Abort();
 
-    /// <summary>Agents up to 0.5.0 send 1, and take any length.</summary>
+    /// <summary>An agent that cannot take a stream names no limit.</summary>
     private static long WholeBytesOf(string? header) =>
-        long.TryParse(header, CultureInfo.InvariantCulture, out long bytes) && bytes > 1 ? bytes : long.MaxValue;
+        long.TryParse(header, CultureInfo.InvariantCulture, out long bytes) ? bytes : long.MaxValue;
 }
 
 /// <summary>A forwarded request whose answer leaves as one frame. Until then another answer can replace it. Dispose it.</summary>

@@ -36,6 +36,8 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Any agent takes an answer of this length in one message.</summary>
     private const int LeastWholeBytes = 1024 * 1024;
 
+    private const double WaitMargin = 1.2;
+
     private readonly SharedWaits _waits = new(ask);
     private string? _wholeBytes;
 
@@ -106,8 +108,21 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
             await RespondAsync(request, answer).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the time that a server may take for a blocking query: its wait and a sixteenth more, and some time for a busy server.</summary>
-    public static TimeSpan LongestWait(TimeSpan wait) => wait * 1.2;
+    /// <summary>Returns the time that a server may take for a blocking query: its wait, its jitter, and a margin.</summary>
+    public static TimeSpan LongestWait(TimeSpan wait) => wait * WaitMargin;
+
+    /// <inheritdoc cref="Runtime.Routing.WaitShortener"/>
+    public static ReadOnlyMemory<byte> ShortenWait(ReadOnlyMemory<byte> request, TimeSpan wait, TimeSpan waited)
+    {
+        ForwardedRequest first = ForwardedCodec.ReadRequest(request);
+        var query = new QueryParameters();
+        if (first.Target.Split('?', 2) is not [string path, string parameters] || !query.TryParse(parameters.AsMemory()))
+            return request;
+        string target = ApiRequest.TargetWaiting(path, query, (wait / WaitMargin) - waited);
+        var encoded = new ArrayBufferWriter<byte>(request.Length + HeadBytes);
+        ForwardedCodec.Write(encoded, first.Agent, first.Client, first.Method, target, first.Headers, first.Body.Span);
+        return encoded.WrittenMemory;
+    }
 
     private ValueTask<ReadOnlyMemory<byte>> CallAsync(ApiRequest request)
     {

@@ -9,9 +9,6 @@ namespace Praetor.Api.Http.Kv;
 /// <param name="Limit">Most entries; <see cref="int.MaxValue"/> for all.</param>
 internal readonly record struct KvPage(byte[] Prefix, byte[] From, int Limit)
 {
-    /// <summary>True if no part of the list is left out.</summary>
-    public bool IsWhole => Limit == int.MaxValue && From.AsSpan().SequenceEqual(Prefix);
-
     /// <summary>All keys with a prefix.</summary>
     public static KvPage Whole(byte[] prefix) => new(prefix, prefix, int.MaxValue);
 

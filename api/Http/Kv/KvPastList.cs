@@ -14,7 +14,7 @@ internal sealed class KvPastList(ApiRequest request, VisibleKeys visible, StateR
     private readonly bool _namesOnly = request.Query.Has("keys");
     private readonly byte[] _separator = request.Query.Has("keys") ? KvKeysGet.SeparatorOf(request) : [];
 
-    /// <summary>Answers; false if it has sent nothing because the list is gone.</summary>
+    /// <summary>Answers; false if it has sent nothing, because keys of the list may be gone.</summary>
     public async ValueTask<bool> TryAnswerAsync(KvPage page)
     {
         bool isAnswered = false;
@@ -28,8 +28,8 @@ internal sealed class KvPastList(ApiRequest request, VisibleKeys visible, StateR
     private async ValueTask<bool> TryWriteAsync(KvPage page)
     {
         bool isComplete = memory.Holds(at) || IsCompleteInState(page);
-        // A page is refused if keys may be missing: its reader would take the pages for the whole prefix.
-        if (!isComplete && !page.IsWhole)
+        // A client that has not asked for a partial list would take a missing key for one that did not exist.
+        if (!isComplete && !request.Query.Has("partial"))
             return false;
         if (!isComplete)
             request.SetHeader(HeaderNames.Incomplete, "true");

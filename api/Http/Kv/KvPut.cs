@@ -71,7 +71,7 @@ internal static class KvPut
         bool isLarge, fits;
         try
         {
-            isLarge = await request.HasLargeBodyAsync().ConfigureAwait(false) && request.Services.Runtime.MayUsePieces(request.ContentLength ?? 0);
+            isLarge = await request.HasLargeBodyAsync().ConfigureAwait(false);
             fits = isLarge || await request.ReadBodyAsync(command, MaxChunkedBytes).ConfigureAwait(false);
         }
         catch

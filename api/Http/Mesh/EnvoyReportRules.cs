@@ -20,7 +20,7 @@ internal static class EnvoyReportRules
     /// <summary>An agent may miss one report.</summary>
     private static readonly TimeSpan s_silence = EnvoyReports.Interval * 2.5;
 
-    /// <summary>When an Envoy moves to another agent, the previous agent may notice it late. Its reports then do not count.</summary>
+    /// <summary>When an Envoy moves to another agent, the former agent may notice it late. Its reports then do not count.</summary>
     public static bool Replaces(ProxyReport report, ProxyReport? before)
     {
         if (before?.Read() is not { } held || !IsConnected(before, held, report.Arrived))

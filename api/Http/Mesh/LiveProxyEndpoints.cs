@@ -44,7 +44,6 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         // PUT /v1/internal/mesh/report/: Takes the report of a built-in proxy about its state.
         routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, false)), free);
         // PUT /v1/internal/mesh/envoy/: Takes the report of an agent about an Envoy.
-        // A route of its own, because a leader of an older release would show these reports without their rules.
         routes.Map("PUT", EnvoyReport.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, true)), free);
         // GET /v1/internal/mesh/live/: Lists the newest reports of the proxies of a service.
         routes.Map("GET", "/v1/internal/mesh/live/", request => RequestForwarder.AtLeaderAsync(request, ListAsync), RouteRules.State);

@@ -107,7 +107,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
     {
         StateRoot visible = (await request.ReadStateAsync().ConfigureAwait(false)).VisibleTo(request.Caller.Authorizer);
         var plans = new PlanRequest("", "", call.Datacenter, otherwise.IsAllowed, domain);
-        // Commands of older releases always send path and method.
+        // The command also sends its default path and method.
         bool isOpen = call is { Path: "/", Method: "GET" } && !request.Query.Has("exact");
         // Others have written the regular expressions of routes and intentions.
         await request.Services.Budgets.Scans.RunAsync(request, () => request.RespondFilteredAsync(json =>

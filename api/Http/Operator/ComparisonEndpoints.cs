@@ -65,10 +65,8 @@ internal sealed class ComparisonEndpoints(Func<IReadOnlyList<Member>> lanMembers
         }
         catch (Exception failure) when (failure is ServerErrorException or ServerCallException)
         {
-            bool isOlder = failure.Message.Contains($"method {(byte)ServerMethod.Comparison}", StringComparison.Ordinal);
-            string cause = isOlder ? "its release does not compare states" : failure.Message;
-            await request.RespondErrorAsync(failure is ServerErrorException ? 409 : 500, $"Cannot {verb} {NameOf(server)}: {cause}")
-                .ConfigureAwait(false);
+            await request.RespondErrorAsync(failure is ServerErrorException ? 409 : 500,
+                $"Cannot {verb} {NameOf(server)}: {failure.Message}").ConfigureAwait(false);
         }
     }
 

@@ -47,9 +47,7 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
         if (!isRead)
             return;
         SessionRecord? wanted = given.Accept(_ttlMinNs, s_ttlMaxNs, out string? refusal);
-        if (wanted is not null && SessionRecord.LevelOf(FieldWriter.ToBytes(wanted.Write)) is > 0 and var level)
-            refusal = await request.Services.Runtime.LevelRefusalAsync(level).ConfigureAwait(false);
-        if (wanted is null || refusal is not null)
+        if (wanted is null)
         {
             await request.RespondErrorAsync(500, refusal!).ConfigureAwait(false);
             return;

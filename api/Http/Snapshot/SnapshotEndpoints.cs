@@ -36,9 +36,7 @@ public sealed class SnapshotEndpoints(ArchiveJobs archives, Func<FileStream> new
         QueryOptions options = request.ReadOptions;
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         request.SetMetadata(root.ClientIndex, options, effectiveConsistency: false);
-        // A server of an older release would ignore the condition.
-        if (root.FeatureLevel >= CommitRestoreIf.Level)
-            request.SetHeader(HeaderNames.Stamp, RestoreCondition.StampOf(root));
+        request.SetHeader(HeaderNames.Stamp, RestoreCondition.StampOf(root));
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: MaxWaitingBytes, resumeWriterThreshold: MaxWaitingBytes / 2, useSynchronizationContext: false));
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
         Task written = WriteAsync(request.Services.Runtime, root, pipe.Writer, gone.Token);

@@ -51,8 +51,6 @@ public static class TxnEndpoints
         IReadOnlyList<(int, string)> refused = body.Errors.Count > 0 ? body.Errors : await RefusedAsync(request, body.Ops, options.Consistency).ConfigureAwait(false);
         if (refused.Count == 0)
             refused = BrokenPatch(request, body.Ops);
-        if (refused.Count == 0)
-            refused = await TooEarlyAsync(request, body.Ops).ConfigureAwait(false);
         if (refused.Count > 0)
             await RespondAsync(request, options, new TxnOutcome([], refused), body.IsRead).ConfigureAwait(false);
         else if (request.Query.HasValue("ttl"))
@@ -161,21 +159,6 @@ public static class TxnEndpoints
         }
 
         return refused;
-    }
-
-    /// <summary>The error of the first operation that stores a service which an older server would not understand.</summary>
-    private static async ValueTask<IReadOnlyList<(int OpIndex, string What)>> TooEarlyAsync(ApiRequest request, IReadOnlyList<TxnOp> ops)
-    {
-        for (int i = 0; i < ops.Count; i++)
-        {
-            if (ops[i].IsCatalogSet && ops[i].Service?.NeededLevel() is > 0 and int level
-                && await request.Services.Runtime.LevelRefusalAsync(level).ConfigureAwait(false) is { } refusal)
-            {
-                return [(i, refusal)];
-            }
-        }
-
-        return [];
     }
 
     /// <summary>The error of the first operation that adds a broken override or extension for Envoy.</summary>

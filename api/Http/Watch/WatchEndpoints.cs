@@ -58,8 +58,8 @@ public static class WatchEndpoints
     }
 
     /// <summary>
-    /// Answers the call of a client agent for the events of keys between two indexes, <c>Last-Event-ID: AFTER-THROUGH</c>. Earlier releases
-    /// refuse that form. The status is 410 where a stream would send <c>resync</c>, and 413 if the events are too long for a call.
+    /// Answers the call of a client agent for the events of keys between two indexes, <c>Last-Event-ID: AFTER-THROUGH</c>.
+    /// The status is 410 where a stream would send <c>resync</c>, and 413 if the events are too long for a call.
     /// </summary>
     private static async ValueTask SendWritesAsync(ApiRequest request)
     {

@@ -40,11 +40,7 @@ internal sealed class CatalogSync(
     private SyncModel _model = new(rules);
     private volatile string? _nodesFailure;
     private volatile string? _formerNodeFailure;
-    private volatile bool _keepsAccounts;
     private long _comparedIndex;
-
-    /// <summary>True if no routing is set, and the mesh still routes by accounts, as in 0.5.0. Thread-safe.</summary>
-    public bool KeepsAccounts => _keepsAccounts;
 
     /// <summary>What is wrong with single Services and pods. Thread-safe.</summary>
     public List<string> Problems()
@@ -101,11 +97,8 @@ internal sealed class CatalogSync(
 
     private async Task FollowAsync(SyncRules owned, SyncNode node, Action works, CancellationToken cancellation)
     {
-        MeshRouting routing = !rules.HasMesh ? MeshRouting.Unset
-            : MeshRoutings.Of(rules, (await read(isWhole: true, cancellation)).View?.Services ?? []);
-        _keepsAccounts = routing == MeshRouting.Accounts && rules.Routing == MeshRouting.Unset;
         lock (_gate)
-            _model = new(owned with { Routing = routing });
+            _model = new(owned);
         List<Func<CancellationToken, Task>> parts = rules.HasMesh ? [_uninjected.RunAsync] : [];
         foreach ((string path, KubernetesClient.Change take) in Sources())
         {

@@ -12,16 +12,10 @@ internal static class MeshLogin
 {
     private const string Method = "kubernetes-mesh";
 
-    /// <summary>The description that 0.5.0 gave the method. It tells which release has set up the mesh.</summary>
-    private const string OlderDescription = "The sidecars of pods";
-
     private const string Definition = $$"""
         {"Name": "{{Method}}", "Type": "kubernetes", "Description": "Logs in the sidecars of pods",
          "Config": {"InCluster": true, "BoundAudiences": ["praetor-mesh"], "EndWithPod": true, "IgnoreServiceName": true} }
         """;
-
-    /// <summary>True if release 0.5.0 has created the method.</summary>
-    public static bool IsOlder(AclTables tables) => tables.FindAuthMethod(Method) is { Description: OlderDescription };
 
     /// <summary>Creates what is missing, also after a restore. A method or rule that exists stays as it is.</summary>
     /// <param name="ask">Asks the servers, with a management token.</param>

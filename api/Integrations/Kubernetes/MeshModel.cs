@@ -36,8 +36,6 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
     /// <summary>The names in the catalog that pods have.</summary>
     public IEnumerable<string> Names => _podsOf.Keys;
 
-    private bool IsRouted => rules.Routing == MeshRouting.Kubernetes;
-
     public void Take(KubeService service, bool isGone)
     {
         _services.Remove(service.Key, out KubeService? old);
@@ -67,13 +65,13 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
         IEnumerable<KubeService> services = _servicesIn[source.Namespace].Select(key => _services[key]);
         SyncedPod pod = _pods[source.Key] = new SyncedPod(source, [.. services.Where(each => each.Selects(source))], rules);
         Index(pod, isGone: false);
-        Routes.Want($"pod {source.Key}", IsRouted ? pod.Routes() : []);
+        Routes.Want($"pod {source.Key}", pod.Routes());
     }
 
     /// <summary>Takes the change of a slice. A new one has no old state, and one that is gone no present state.</summary>
     public void Replace(KubeSlice? old, KubeSlice? now)
     {
-        if (!IsRouted)
+        if (!rules.HasMesh)
             return;
         if (old is not null)
             Index(old, isGone: true);
@@ -85,7 +83,7 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
 
     public void Take(KubeNode node, bool isGone)
     {
-        string[] addresses = isGone || !IsRouted ? [] : [node.Internal, node.External];
+        string[] addresses = isGone || !rules.HasMesh ? [] : [node.Internal, node.External];
         Routes.Want($"node {node.Name}", addresses.Where(static each => each.Length > 0).Select(RouteTexts.Node));
     }
 
@@ -107,7 +105,7 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
         .Where(instance => instance.Service.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>What keeps pods from being in the mesh as their owners may expect.</summary>
-    public IEnumerable<string> Problems() => _pods.Values.SelectMany(static pod => pod.Problems).Concat(IsRouted ? [] : MixedServices());
+    public IEnumerable<string> Problems() => _pods.Values.SelectMany(static pod => pod.Problems);
 
     private static void Set(Groups groups, string key, string member, bool isGone)
     {
@@ -116,14 +114,6 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
         else
             groups.Add(key, member);
     }
-
-    /// <summary>Routed by accounts, a call to either of two Services reaches the pods of both.</summary>
-    private IEnumerable<string> MixedServices() => _pods.Values.Where(static pod => pod.Front is not null)
-        .GroupBy(static pod => (pod.Source.Namespace, pod.Source.Account), static pod => pod.Front)
-        .Select(static account => account.Distinct().Order(StringComparer.Ordinal).Take(3).ToList())
-        .Where(static services => services.Count > 1)
-        .Select(static services => $"the Services {string.Join(" and ", services)} get each other's calls through the mesh, "
-            + "because their pods have one service account");
 
     private void Index(SyncedPod pod, bool isGone)
     {
@@ -135,7 +125,7 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
             mark(instance.Service.Name);
         }
 
-        if (!IsRouted || !pod.HasRoutes)
+        if (!pod.HasRoutes)
             return;
         foreach (string service in pod.Services)
         {
@@ -165,7 +155,7 @@ internal sealed class MeshModel(SyncRules rules, Slices slices, Action<string> m
 
     private void MarkService(string key)
     {
-        if (IsRouted)
+        if (rules.HasMesh)
             _markedServices.Add(key);
     }
 

@@ -39,9 +39,6 @@ internal sealed partial class RepeatedDuties
     /// <inheritdoc cref="CatalogSync.Problems"/>
     public List<string> Problems => _sync?.Problems() ?? [];
 
-    /// <inheritdoc cref="CatalogSync.KeepsAccounts"/>
-    public bool KeepsAccounts => _sync?.KeepsAccounts == true;
-
     /// <summary>Repeats the catalog sync, with a new object for each attempt.</summary>
     public Task RepeatSyncAsync(Func<CatalogSync> next, Action? works, CancellationToken stopping) =>
         RepeatAsync("sync", "The catalog sync", (own, ended) => (_sync = next()).RunAsync(own + works, ended), stopping);

@@ -196,14 +196,18 @@ internal sealed class SyncModel(SyncRules rules)
 
     private bool IsRoute(ServiceRecord service) => service.Name == RouteTexts.Service && IsOurs(service);
 
+    /// <summary>True for the stored entry of a sidecar from a mesh that routed by accounts. It takes calls only for its main port.</summary>
+    private static bool LacksRoutes(ServiceRecord service) => service.Kind == ServiceKinds.ConnectProxy
+        && service.Meta?.ContainsKey(SyncedInstance.OwnerKey) == true && !PodTags.Has(service, PodTags.Routed);
+
     private void HoldRoutes(IReadOnlyList<ServiceRecord> services)
     {
         string[] held = [.. services.Where(IsRoute).Select(static route => route.Id)];
         Mesh.Routes.Hold(held);
-        if (rules.Routing != MeshRouting.Kubernetes)
+        if (!rules.HasMesh)
             return;
         Mesh.Routes.Want(UnlistedNodes, _hasNodes ? [] : held.Where(RouteTexts.IsOfNode));
-        _preparesPods = !held.Contains(RouteTexts.Complete) && services.Any(MeshRoutings.IsOfAccounts);
+        _preparesPods = !held.Contains(RouteTexts.Complete) && services.Any(LacksRoutes);
         Mesh.Routes.Want(Callers, _preparesPods ? [] : [RouteTexts.Complete]);
     }
 

@@ -55,12 +55,6 @@ public sealed record SyncRules
     /// <summary>Pods with a sidecar get their entries in the mesh.</summary>
     public bool HasMesh { get; init; }
 
-    /// <summary>What decides where their calls go.</summary>
-    public MeshRouting Routing { get; init; }
-
-    /// <summary>Tells whether an older release has set up the mesh, which may have no pod just now.</summary>
-    internal Func<bool> IsMeshOlder { get; init; } = static () => false;
-
     /// <summary>The writers are the servers, so their node stays theirs in whichever cluster they run.</summary>
     internal bool IsInServers { get; init; }
 

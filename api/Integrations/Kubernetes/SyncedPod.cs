@@ -30,7 +30,6 @@ internal sealed class SyncedPod
     private readonly List<string> _notes = [];
     private readonly List<string> _limits = [];
     private readonly Annotations _annotations;
-    private readonly bool _isRouted;
 
     /// <param name="source">The pod.</param>
     /// <param name="services">The Services that select it, by name.</param>
@@ -39,7 +38,6 @@ internal sealed class SyncedPod
     {
         Source = source;
         Services = [.. services.Select(static service => service.Key)];
-        _isRouted = rules.Routing == MeshRouting.Kubernetes;
         _annotations = new Annotations(source.Annotations, _faults.Add);
         if (PodIdentity.Fault(source.Account, source.Namespace) is { } nameless)
             _faults.Add(nameless);
@@ -63,16 +61,13 @@ internal sealed class SyncedPod
     /// <summary>The keys of the Services that select it.</summary>
     public string[] Services { get; }
 
-    /// <summary>The key of the Service whose address leads here through the mesh, or null.</summary>
-    public string? Front { get; private set; }
-
     /// <summary>What keeps the pod out of the mesh, or some calls away from it.</summary>
     public IEnumerable<string> Problems => _faults.Select(fault => $"the pod {Source.Key} cannot start: {fault}").Concat(_limits);
 
     /// <summary>Returns its instances with the tags that Services give to its sidecar.</summary>
     public SyncedInstance[] InstancesWith(IReadOnlyCollection<string> tags)
     {
-        if (!_isRouted || Instances is not [var service, var sidecar])
+        if (Instances is not [var service, var sidecar])
             return Instances;
         IEnumerable<string> more = tags.Count + Services.Length == 0 ? [PodTags.Worker] : tags;
         return [service, sidecar with { Service = sidecar.Service with { Tags = [.. sidecar.Service.Tags!, .. more] } }];
@@ -106,10 +101,8 @@ internal sealed class SyncedPod
     private SyncedInstance[] InstancesOf(string name, List<KubeService> services, SyncRules rules)
     {
         CheckWishes(name);
-        if (_isRouted)
-            CheckShape(services);
+        CheckShape(services);
         KubeService? front = FrontAmong(services);
-        Front = front is { ClusterIp.Length: > 0 } ? front.Key : null;
         var service = new ServiceRecord
         {
             Id = PodIdentity.IdOf(name, Source.Name),
@@ -130,10 +123,10 @@ internal sealed class SyncedPod
         ServiceUpstream[]? upstreams = null;
         _annotations.Get("connect-service-upstreams", "is no list of NAME:PORT, each with a port of its own",
             text => (upstreams = PodUpstreams.Parse(text)) is not null);
-        List<string> wishes = _isRouted ? [PodTags.Routed] : [];
-        if (_isRouted && service.Port > 0 && Source.Guards(service.Port))
+        List<string> wishes = [PodTags.Routed];
+        if (service.Port > 0 && Source.Guards(service.Port))
             wishes.Add(PodTags.Guarded);
-        if (_isRouted && Source.Node.Length > 0)
+        if (Source.Node.Length > 0)
             wishes.Add(PodTags.OnNode(Source.Node));
         if (_annotations.Flag("connect-caller-is-localhost") == true)
             wishes.Add(PodTags.Localhost);
@@ -191,31 +184,20 @@ internal sealed class SyncedPod
             _limits.Add($"calls to the first address of the Service {other.Key} are refused: a sidecar has only its pod's first family");
     }
 
-    /// <summary>Chooses the Service that has the main port. Routed by accounts, only its address leads here.</summary>
+    /// <summary>Chooses the Service that has the main port.</summary>
     private KubeService? FrontAmong(List<KubeService> services)
     {
         // The Service may be created after the pod, so one that is missing is no fault.
         string? asked = _annotations.Get("kubernetes-service", "is empty", static text => text.Length > 0);
-        KubeService? front = services.Where(service => asked is null || service.Name == asked)
+        return services.Where(service => asked is null || service.Name == asked)
             .OrderBy(static service => service.ClusterIp.Length == 0).ThenBy(service => service.Name != Source.Account).FirstOrDefault();
-        if (_isRouted)
-            return front;
-        if (front is null)
-            _notes.Add($"no Service{(asked is null ? "" : " of that name")} selects this pod, so callers must name it as an upstream");
-        else if (services.Find(other => other != front && other.ClusterIp.Length > 0) is { } other)
-            _notes.Add($"only the Service {front.Name} leads here through the mesh, and not {other.Name}: "
-                + $"{Annotations.Prefix}kubernetes-service chooses one");
-        return front;
     }
 
     /// <summary>Returns the main port; 0 for a pod that only calls others.</summary>
     private int PortBehind(KubeService? front)
     {
         string? asked = _annotations.Get("connect-service-port", "is no port, by number or by name", text => Source.NumberOf(text) > 0);
-        int port = (asked ?? front?.Ports.FirstOrDefault(static each => each.IsTcp)?.Target) is { } target ? Source.NumberOf(target)
+        return (asked ?? front?.Ports.FirstOrDefault(static each => each.IsTcp)?.Target) is { } target ? Source.NumberOf(target)
             : Source.Ports.FirstOrDefault()?.Port ?? 0;
-        if (!_isRouted && front?.Ports.Any(each => Source.NumberOf(each.Target) != port) == true)
-            _notes.Add($"calls to any port of the Service {front.Name} arrive at the port {port}");
-        return port;
     }
 }

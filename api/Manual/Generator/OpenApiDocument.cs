@@ -55,7 +55,8 @@ internal sealed class OpenApiDocument
         ("peering", "One peering with another cluster."), ("peerings", "All peerings."), ("exported-services", "Services for peers."),
         ("imported-services", "Services of peers."), ("status", "The leader and the servers."), ("snapshot", "Backups."),
         ("operator", "The operation of the cluster."), ("openapi.json", "The description of this API."),
-        ("internal", "Routes for the web UI, for proxies and for other agents."),
+        ("internal", "Routes for the web UI, for proxies and for other agents. All below `/v1/internal/mesh` are private: "
+            + "any release may change them."),
     ];
 
     /// <summary>Returns the document. It fails if a field has no description.</summary>

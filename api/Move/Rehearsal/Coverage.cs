@@ -13,10 +13,10 @@ internal sealed class Coverage(RouteTable routes)
     private const string Parameters = " about accept-losses acquire address after as at authmethod by cached cas compile-dc connect"
         + " consistent convert datacenter dc deleted destination enable envoy exact expanded fence fence-key filter flags fold format"
         + " from-datacenter global hash header history id in index keep-keys key keys kind leader limit listen local local-only logjson"
-        + " loglevel max_stale merge-central-config method metrics-port name near node node-meta note ns once partition passing"
-        + " passingonly path peer peer-domains pem pod policy prefix pretty prune purge q raw reason recurse relay-factor release replace"
-        + " replace-existing-checks role sameness-group segment separator seperator service service-addr servicename sg since skip source"
-        + " source-type stale state subject tag token topic ttl type upstreams values wait wan ";
+        + " loglevel max_stale merge-central-config method metrics-port name near node node-meta note ns once partial partition"
+        + " passing passingonly path peer peer-domains pem pod policy prefix pretty prune purge q raw reason recurse relay-factor release"
+        + " replace replace-existing-checks role sameness-group segment separator seperator service service-addr servicename sg since skip"
+        + " source source-type stale state subject tag token topic ttl type upstreams values wait wan ";
 
     private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> s_parameters =
         new HashSet<string>(Parameters.Split(' '), StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();

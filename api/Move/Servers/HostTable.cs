@@ -73,8 +73,8 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
     /// <summary>True if a server has reported lately.</summary>
     public bool HasServer(string id) => _servers.TryGetValue(id, out Row? row) && IsFresh(row);
 
-    /// <summary>True if a server has a revision in its own copy, or is of a release that does not tell.</summary>
-    public bool HasCaughtUp(string id, long revision) => HasServer(id) && !(_servers[id].Report.Applied < revision);
+    /// <summary>True if a server has a revision in its own copy.</summary>
+    public bool HasCaughtUp(string id, long revision) => HasServer(id) && _servers[id].Report.Applied >= revision;
 
     /// <summary>Returns the objections of the hosts that have carried a revision out, or cannot store it.</summary>
     public List<Obstacle> Objections(long revision) =>
@@ -124,8 +124,6 @@ internal sealed class HostTable(ServerRuntime server, ICallerResolver? callers, 
         MoveState? move = server.Root.Move;
         (Authorizer? rights, string refusal) = server.IsReadyLeader && report.Known > server.Root.Move?.Revision
             ? (null, $"it has the revision of an earlier move: stop the agent, and delete the file {OwnDirectory.OfMove}/revision")
-            : isServer && report.Applied is null && move?.Revision > MoveState.Formation
-                ? (null, "its release cannot read a copy that was formed anew: upgrade Praetor")
             : isServer ? (Authorizer.Everything, "")
             : move is null ? (null, "")
             : await RightsAsync(report, cancellation).ConfigureAwait(false);

@@ -51,7 +51,7 @@ internal sealed class MoveLeader(LeaderParts parts)
 
     private ServerRuntime Server => parts.Server;
 
-    /// <summary>Keeps the copy fresh, and ends what an earlier leader has begun. Runs until the switch.</summary>
+    /// <summary>Keeps the copy fresh, and ends what a former leader has begun. Runs until the switch.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (Server.Root.Move is not { IsCopy: false })
@@ -362,8 +362,8 @@ internal sealed class MoveLeader(LeaderParts parts)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         if (Server.Root.Move is { Phase: not MovePhase.Copying } busy)
             throw new MoveRefusedException(MoveStatus.NextOf(busy));
-        if (Server.Root.FeatureLevel < FeatureLevel.Move)
-            await Server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Move).Encode()).ConfigureAwait(false);
+        if (Server.Root.FeatureLevel < FeatureLevel.Floor)
+            await Server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode()).ConfigureAwait(false);
         MoveServer[] servers = await _servers.ListAsync(token, limit.Token).ConfigureAwait(false);
         long skipped = Server.Root.Move is null ? await _servers.UsedRevisionsAsync(servers).ConfigureAwait(false) : 0;
         MoveState move = await parts.Copies.ReplaceAsync(

@@ -80,8 +80,7 @@ mesh:
   inject: true
   # Leads all TCP connections of a pod through its sidecar, unless its annotation transparent-proxy says otherwise.
   transparent: true
-  # kubernetes: a call goes where it would without the mesh. accounts: it goes to any pod of a service account, as in 0.5.0.
-  # Empty keeps what the mesh has, and gives a new one kubernetes.
+  # A call goes where it would without the mesh. The only value is kubernetes, which is also the default.
   routing: ""
   # How long the containers of a deleted pod go on, so that callers can turn away. At most half of the pod's grace period.
   drainSeconds: 5

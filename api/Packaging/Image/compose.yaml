@@ -2,7 +2,7 @@
 # It has no ACLs and no encryption, so its API is published only on the host's loopback. The guide containers.md explains it.
 
 x-agent: &agent
-  image: ${PRAETOR_IMAGE:-praetor:0.6.0}
+  image: ${PRAETOR_IMAGE:-praetor:0.7.0}
   restart: unless-stopped
   healthcheck:
     test: [CMD, curl, -sS, --fail-with-body, "http://127.0.0.1:8500/v1/agent/ready"]
@@ -53,7 +53,7 @@ services:
 
   # A stand-in for a program of yours. It is BusyBox's web server, so that no other image is needed.
   web:
-    image: ${PRAETOR_IMAGE:-praetor:0.6.0}
+    image: ${PRAETOR_IMAGE:-praetor:0.7.0}
     restart: unless-stopped
     user: consul
     command: [sh, -c, "echo hello from web >/tmp/index.html && exec busybox httpd -f -p 8080 -h /tmp"]

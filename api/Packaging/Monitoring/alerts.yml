@@ -118,7 +118,7 @@ groups:
           summary: >-
             The state of {{ $labels.instance }} has not been found equal to the others for {{ $value | humanizeDuration }}.
           remedy: >-
-            A comparison needs a leader, and a majority of servers with release 0.6.0 or later. "praetor doctor" starts one.
+            A comparison needs a leader, and a majority of servers. "praetor doctor" starts one.
 
       - alert: PraetorLeaderChanges
         expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 3.5

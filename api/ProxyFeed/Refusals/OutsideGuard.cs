@@ -20,9 +20,6 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
 
     private static readonly TimeSpan s_askInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>What an agent or a server of 0.5.0 has to give.</summary>
-    private static readonly DatacenterAnswer s_noMarks = new(failure: null, body: "{}"u8.ToArray());
-
     private readonly Followers _follow = source.FollowersOf(time);
     private IReadOnlyList<PlanListener>? _listeners;
     private ProxyAccess _access = new([]);
@@ -94,13 +91,7 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
             return;
         End(ref _marking);
         DatacenterRequest request = GivenMarks.RequestOf(source.Id, subject);
-        _marking = new(_follow.Repeated((_, ended) => FetchAsync(request, ended), GivenMarks.Read, s_markInterval), changed, time);
-    }
-
-    private async ValueTask<DatacenterAnswer> FetchAsync(DatacenterRequest request, CancellationToken ended)
-    {
-        DatacenterAnswer answer = await _follow.AskAsync(request, ended).ConfigureAwait(false);
-        return answer.Failure?.Rejection == Rejection.NotFound ? s_noMarks : answer;
+        _marking = new(_follow.Repeated((_, ended) => _follow.AskAsync(request, ended), GivenMarks.Read, s_markInterval), changed, time);
     }
 
     private ValueTask<DatacenterAnswer> AskAsync(AccessMark mark, CancellationToken ended) =>

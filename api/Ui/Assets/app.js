@@ -239,7 +239,7 @@ bind('everywhere', {
     <footer><button type="button" autofocus @click=${() => close()}>Close</button></footer>`)],
   ...Object.fromEntries(menu.flatMap(group => group.items).filter(item => item[2]).map(([title, path, key]) => [`g ${key}`, [`go to ${title}`, () => go(toPage(path))]])),
 });
-open(draw, () => { subscribe(); draw(); });
+open(draw);
 token.onChange(() => { identify(); move(); });
 if (settings.start && location.href === document.baseURI) go(toPage(settings.start), { isReplaced: true });
 start(move);

@@ -43,6 +43,6 @@ public enum FieldStyle
     /// <summary>A Raft index. Files and filters have none, and a stored form with <c>withIndexes</c> only on demand.</summary>
     Index = 2048 | Shown,
 
-    /// <summary>The messages of older releases end before it. It is then empty.</summary>
+    /// <summary>A message may end before it. It is then empty.</summary>
     Appended = 4096,
 }

@@ -41,7 +41,7 @@ public static class CallRule
         return failing >= servers.Majority ? CallFault.Leader : CallFault.Follower;
     }
 
-    /// <summary>A leader that is blamed gets one round to give way. It stays if it runs 0.5.0, or if the others cannot elect.</summary>
+    /// <summary>A leader that is blamed gets one round to give way. It stays if the others cannot elect.</summary>
     /// <param name="now">The result of this round.</param>
     /// <param name="before">That of the last round under the same leader.</param>
     public static bool SendsAgentsAway(CallFault now, CallFault before) =>

@@ -71,8 +71,8 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
         : this with { Servers = [.. Servers, changed] };
 
     /// <summary>
-    /// This configuration when it follows <paramref name="before"/> in the log. It keeps the cluster id if an older release has written it
-    /// without one.
+    /// This configuration when it follows <paramref name="before"/> in the log. It keeps the cluster id if a stored entry
+    /// has none.
     /// </summary>
     public ClusterConfiguration After(ClusterConfiguration before) => ClusterId.Length > 0 || before.ClusterId.Length == 0 ? this : this with { ClusterId = before.ClusterId };
 

@@ -2,7 +2,7 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.Consensus;
 
-/// <summary>How far a server's state is behind, and what holds it up. All is zero for a server of a release that does not tell.</summary>
+/// <summary>How far a server's state is behind, and what holds it up.</summary>
 /// <param name="AgeMs">The age of its state (<see cref="CopyAge"/>).</param>
 /// <param name="WritingMs">How long a write to its log has been waiting for the disk.</param>
 /// <param name="LastWritesMs">Each of its last writes took at least this long.</param>

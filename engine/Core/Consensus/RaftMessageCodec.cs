@@ -18,14 +18,14 @@ public static class RaftMessageCodec
 
     private const int Granted = 1;
 
-    /// <summary>The first in a request for a vote, the second in an answer to an append, where older releases ignore it.</summary>
+    /// <summary>The first in a request for a vote, the second in an answer to an append.</summary>
     private const int TransferOrLeaving = 2;
 
-    // Three bits of faults and two of the verdict follow in the same byte. Older releases ignore them.
+    // Three bits of faults and two of the verdict follow in the same byte.
     private const int FaultsShift = 2;
     private const int VerdictShift = 5;
 
-    /// <summary>An answer to an append has no verdict, and uses the first bit of that. Older releases ignore it there.</summary>
+    /// <summary>An answer to an append has no verdict, and uses the first bit of that.</summary>
     private const int BlamesLeader = 1 << VerdictShift;
 
     /// <summary>The second bit of that, for <see cref="ServerFaults.SetAside"/>.</summary>

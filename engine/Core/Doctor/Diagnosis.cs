@@ -28,7 +28,7 @@ public static class Diagnosis
                 Expiries.CheckBeginOfRoot(facts, found);
             foreach (Symptom symptom in facts.Symptoms)
             {
-                if (!SymptomChecks.IsHearsay(symptom, agent, agents) && !SymptomChecks.IsForOlderAgents(symptom, facts.Symptoms))
+                if (!SymptomChecks.IsHearsay(symptom, agent, agents))
                     SymptomChecks.Check(symptom, found);
             }
         }

@@ -28,7 +28,7 @@ public static class DutyChecks
 
     private const string Separator = ": ";
 
-    /// <summary>Returns the symptom of a duty. Release 0.5.0 shows its whole detail as the name.</summary>
+    /// <summary>Returns the symptom of a duty.</summary>
     /// <param name="node">The agent.</param>
     /// <param name="duty">The name of the duty.</param>
     /// <param name="cause">Empty if it is unknown, or hidden from the caller.</param>

@@ -44,9 +44,6 @@ internal static class MemberChecks
             found.Warn(Topics.Versions, different, $"{Words.Count(different.Count, "agent runs", "agents run")} another release "
                 + $"than {model.Name} ({model.Release}): {string.Join(", ", releases)}.", Remedy);
         }
-
-        if (alive.FindAll(static agent => agent.IsOlder) is { Count: > 0 } older)
-            found.Warn(Topics.Versions, older, "Servers of an older release cannot be examined beyond what gossip shows.", Remedy);
     }
 
     private static void CheckPorts(List<SeenAgent> alive, FindingList found)

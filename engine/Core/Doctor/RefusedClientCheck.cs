@@ -43,7 +43,7 @@ internal static class RefusedClientCheck
         RefusalCause.UntrustedCertificate => "the servers do not trust the certificate",
         RefusalCause.CertificateDates => "the certificate has expired, or is not yet valid",
         RefusalCause.NoCertificate => "the servers demand TLS with a certificate, and get none",
-        RefusalCause.Hello => "the servers refuse the datacenter, the node ID or the protocol version",
+        RefusalCause.Hello => "the servers refuse the datacenter, the node ID, the protocol version or a release before 0.6.0",
         RefusalCause.TooManyConnections => "too many connections come from one address",
         RefusalCause.Enrollment => "the request for a new certificate is refused",
         _ => "the servers refuse the connection",
@@ -55,8 +55,7 @@ internal static class RefusedClientCheck
             "The agent's log has the cause. Mostly its ca_file lacks the CA of the servers, or its clock is wrong. Correct it, and reload.",
         RefusalCause.UntrustedCertificate =>
             "If the servers were replaced, restore first (runbooks/restore.md). With auto_encrypt or auto_config, an agent then returns "
-            + "within two minutes; one up to release 0.5.0 needs ten, or with auto_encrypt a restart. "
-            + "Otherwise correct its cert_file, and reload.",
+            + "within two minutes. Otherwise correct its cert_file, and reload.",
         RefusalCause.CertificateDates =>
             "Check the clocks of the agent and the servers. If the certificate is from cert_file, renew it, and reload.",
         RefusalCause.NoCertificate => "Give the agent verify_outgoing, and cert_file or auto_encrypt. Then restart it.",

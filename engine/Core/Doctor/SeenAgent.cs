@@ -41,9 +41,6 @@ public sealed record SeenAgent(string Name, string Id)
     /// <summary>Why a new connection to a server that has answered is refused; empty if it is not.</summary>
     public string RefusedHandshake { get; init; } = "";
 
-    /// <summary>A server has answered that it does not know the question.</summary>
-    public bool IsOlder { get; init; }
-
     /// <summary>A server's answer.</summary>
     public ServerReport? Report { get; init; }
 
@@ -56,5 +53,5 @@ public sealed record SeenAgent(string Name, string Id)
     /// <summary>Its clock after that.</summary>
     public DateTimeOffset Answered { get; init; }
 
-    internal bool HasAnswered => Report is not null || IsOlder;
+    internal bool HasAnswered => Report is not null;
 }

@@ -20,22 +20,22 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
     /// <summary>Null unless it has accepted the token.</summary>
     [Field(7)] public AgentFacts? Facts { get; init; }
 
-    /// <summary>Its faults, and on a leader those of the followers. Older releases report none.</summary>
-    [Field(8, FieldStyle.Appended)] public IReadOnlyList<FaultReport> Faults { get; init; } = [];
+    /// <summary>Its faults, and on a leader those of the followers.</summary>
+    [Field(8)] public IReadOnlyList<FaultReport> Faults { get; init; } = [];
 
     /// <summary>What it has lately found on its disk. None unless it has accepted the token.</summary>
-    [Field(9, FieldStyle.Appended)] public DiskDamage Damage { get; init; }
+    [Field(9)] public DiskDamage Damage { get; init; }
 
     /// <summary>A move from Consul has switched, and is not finished. False unless it has accepted the token.</summary>
-    [Field(10, FieldStyle.Appended)] public bool AwaitsFinish { get; init; }
+    [Field(10)] public bool AwaitsFinish { get; init; }
 
     /// <summary>Autopilot's MinQuorum; 0 if it is not set, or the token was not accepted.</summary>
     [Field(FieldStyle.Unstored)] public int MinQuorum { get; init; }
 
-    /// <summary>How its state relates to the others. Null for an older release, and unless it has accepted the token.</summary>
+    /// <summary>How its state relates to the others. Null unless it has accepted the token.</summary>
     [Field(FieldStyle.Unstored)] public Standing? Standing { get; init; }
 
-    /// <summary>Its client agents. None for an older release, and unless it has accepted the token.</summary>
+    /// <summary>Its client agents. None unless it has accepted the token.</summary>
     [Field(FieldStyle.Unstored)] public ClientContacts Clients { get; init; } = ClientContacts.None;
 
     /// <summary>Encodes it for another agent.</summary>
@@ -65,23 +65,19 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
     {
         var reader = new FieldReader(bytes);
         ServerReport report = Read(ref reader);
-        if (reader.AtEnd || report.Facts is null)
+        if (report.Facts is not { } facts)
             return report;
-        report = report with
+        facts = facts with { Notes = reader.TextList() ?? [], Symptoms = reader.List(3, ReadSymptom) ?? [] };
+        int minQuorum = reader.Int32();
+        facts = facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int(), Holdup = Holdup.Read(ref reader) };
+        ReadOnlySpan<byte> standing = reader.Bytes();
+        return report with
         {
-            Facts = report.Facts with { Notes = reader.TextList() ?? [], Symptoms = reader.AtEnd ? [] : reader.List(3, ReadSymptom) ?? [] },
-            MinQuorum = reader.AtEnd ? 0 : reader.Int32(),
+            Facts = facts with { LargestAccount = (AccountKind)reader.Byte(), LargestAccountBytes = reader.Int() },
+            MinQuorum = minQuorum,
+            Standing = standing.IsEmpty ? null : Standing.Decode(standing),
+            Clients = ClientContacts.Read(ref reader),
         };
-        AgentFacts facts = report.Facts;
-        if (!reader.AtEnd)
-            facts = facts with { PauseMs = reader.Int(), ElectionTimeoutMs = reader.Int() };
-        if (!reader.AtEnd)
-            facts = facts with { Holdup = Holdup.Read(ref reader) };
-        ReadOnlySpan<byte> standing = reader.AtEnd ? [] : reader.Bytes();
-        if (!reader.AtEnd)
-            facts = facts with { LargestAccount = (AccountKind)reader.Byte(), LargestAccountBytes = reader.Int() };
-        ClientContacts clients = reader.AtEnd ? ClientContacts.None : ClientContacts.Read(ref reader);
-        return report with { Facts = facts, Standing = standing.IsEmpty ? null : Standing.Decode(standing), Clients = clients };
     }
 
     private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());

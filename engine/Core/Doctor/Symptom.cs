@@ -105,7 +105,7 @@ public enum SymptomKind : byte
     /// <summary>The same for the sidecar of a pod, which logs in by itself.</summary>
     RefusedPodProxy = 33,
 
-    /// <summary>The same for an Envoy. For older agents, it is sent as <see cref="OutdatedEnvoy"/> too, with the same detail.</summary>
+    /// <summary>The same for an Envoy.</summary>
     RefusedEnvoy = 34,
 
     /// <summary>The token of a proxy of the node expires soon. The detail names the proxy, and says when.</summary>
@@ -123,7 +123,7 @@ public enum SymptomKind : byte
     /// <summary>A Docker check of the node has outlasted its timeout, and still runs. The detail says which.</summary>
     OverdueCheck = 39,
 
-    /// <summary>The node syncs a mesh for pods that keeps the routing of 0.5.0.</summary>
+    /// <summary>Only 0.6.0 sends it, of a mesh that the upgrade is about to switch. It is no finding.</summary>
     AccountRouting = 40,
 }
 

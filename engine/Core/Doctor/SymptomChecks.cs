@@ -155,10 +155,6 @@ internal static class SymptomChecks
                     "Correct the Service or the pod, or the rights of the sync. Other services are not affected.");
                 break;
             case SymptomKind.AccountRouting:
-                found.Add(false, Topics.Kubernetes, node,
-                    "The mesh for pods routes by service accounts, as in 0.5.0. So a call can reach the wrong pod or port.",
-                    "Follow Guides/kubernetes-mesh.md to set the chart's mesh.routing to kubernetes. To stay, set it to accounts.",
-                    isNote: true);
                 break;
             case SymptomKind.ReplacedToken:
                 found.Warn(Topics.Tokens, [], $"A token that the servers' Secret has replaced still works: {symptom.Detail}.",
@@ -185,12 +181,6 @@ internal static class SymptomChecks
                 break;
         }
     }
-
-    /// <summary>
-    /// True for a symptom that is sent only for agents that do not know another one. Those of hidden proxies are all equal, so it counts.
-    /// </summary>
-    public static bool IsForOlderAgents(Symptom symptom, IReadOnlyList<Symptom> all) => symptom.Kind == SymptomKind.OutdatedEnvoy
-        && all.Count(symptom.Equals) <= all.Count((symptom with { Kind = SymptomKind.RefusedEnvoy }).Equals);
 
     /// <summary>True for what a server has learned by gossip about a client agent that has answered itself.</summary>
     public static bool IsHearsay(Symptom symptom, SeenAgent teller, IReadOnlyList<SeenAgent> agents) =>

@@ -9,6 +9,9 @@ namespace Praetor.Core.Gossip;
 /// </summary>
 public sealed partial class GossipPool
 {
+    /// <summary>The members of the previous run, until this node has found a pool.</summary>
+    private PeerTable? _remembered;
+
     internal Kinship Kinship { get; init; } = new();
 
     private bool IsUnattached => _peers.Count == 1 && _identity.IsBlank;
@@ -16,7 +19,7 @@ public sealed partial class GossipPool
     /// <summary>Joins the addresses of these members, where the pool that they belonged to still answers.</summary>
     public void Recall(IReadOnlyList<Member> remembered, GossipEffects effects)
     {
-        var memory = new PeerTable();
+        PeerTable memory = _remembered = new();
         foreach (Member member in remembered.DistinctBy(static member => member.Name))
         {
             var endPoint = new IPEndPoint(GoAddress.Parse(member.Addr), member.Port);
@@ -29,6 +32,11 @@ public sealed partial class GossipPool
 
     private void Reconnect(GossipEffects effects)
     {
+        if (_peers.Count > 1)
+            _remembered = null;
+        // The first try may be refused for a while, as when the former name of this node still counts as alive.
+        if (_remembered is { Count: > 0 } memory && _self.Status == MemberStatus.Alive)
+            AskForIntroduction(memory[_random.Next(memory.Count)], memory, effects);
         if (DrawOneOfTheGone(static peer => peer.Status == MemberStatus.Failed) is { } failed)
             AskForIntroduction(failed, memory: null, effects);
     }

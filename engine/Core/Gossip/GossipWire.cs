@@ -238,8 +238,8 @@ internal static class GossipFields
     }
 
     /// <summary>
-    /// Reads a logical time that another member reports for itself. A value out of range counts as zero, because members of older releases
-    /// may have adopted a forged one.
+    /// Reads a logical time that another member reports for itself. A value out of range counts as zero, because a member
+    /// may have stored a forged one.
     /// </summary>
     public static ulong HeldTime(scoped ref FieldReader reader)
     {

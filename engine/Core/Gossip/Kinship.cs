@@ -15,7 +15,7 @@ internal class Kinship
     public virtual bool Holds(PeerTable known, Peer self, PoolState remote, bool isUnattached)
     {
         known.TryFind(remote.Sender, out Peer? sender);
-        bool wereAcquainted = false;
+        bool wereAcquainted = remote.Peers.Any(state => IsRenamed(known, self, remote.Sender, state));
         foreach (PeerState state in remote.Peers)
         {
             bool isSelf = state.Name.AsSpan().SequenceEqual(self.NameBytes);
@@ -40,6 +40,15 @@ internal class Kinship
         HashSet<string> ours = ClustersOf(known.All.Select(static peer => peer.Facts));
         HashSet<string> theirs = ClustersOf(remote.Peers.Select(static state => state.Facts));
         return ours.Count > 0 && theirs.Count > 0 ? ours.Overlaps(theirs) : wereAcquainted;
+    }
+
+    /// <summary>True if one side has returned under a new name, and the other side misses its node id at its address.</summary>
+    private static bool IsRenamed(PeerTable known, Peer self, string sender, PeerState state)
+    {
+        bool IsSameNode(Peer peer) => peer.Id.Length > 0 && HasPlaceOf(peer, state) && peer.Id == state.Facts.Id;
+        if (state.State == SwimState.Dead)
+            return IsSameNode(self);
+        return GossipFields.Text(state.Name) == sender && known.Gone.Any(IsSameNode);
     }
 
     /// <summary>A server that was rebuilt has a new node id, and may have a new cluster.</summary>

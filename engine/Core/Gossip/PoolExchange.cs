@@ -16,7 +16,7 @@ public enum ExchangeKind : byte
     /// <summary>A key ring operation. The pool itself does not handle it.</summary>
     KeyRing = 3,
 
-    /// <summary>Asks for the time of day. The pool itself does not handle it, and release 0.5.0 refuses it.</summary>
+    /// <summary>Asks for the time of day. The pool itself does not handle it.</summary>
     Clock = 4,
 }
 

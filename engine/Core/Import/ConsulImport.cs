@@ -61,9 +61,6 @@ public sealed partial class ConsulImport
     /// <summary>The private keys of the certificate authority, in PEM. Secret.</summary>
     public IReadOnlyList<string> AuthorityKeys => _authority.Keys;
 
-    /// <summary>The feature level that the keys need.</summary>
-    public int KeysLevel => _keys.Level;
-
     /// <summary>What is imported and what is not.</summary>
     public ImportReport Report => _context.Report;
 

@@ -19,9 +19,6 @@ internal sealed class KeyImport(ImportContext context, SessionFates sessions, Ke
     private long _count;
     private long _index;
 
-    /// <summary>The feature level that the keys so far need. A part that exceeds a log entry travels in pieces.</summary>
-    public int Level { get; private set; }
-
     /// <summary>Checks a key in the first pass.</summary>
     public void Count(ReadOnlySpan<byte> record)
     {
@@ -40,8 +37,6 @@ internal sealed class KeyImport(ImportContext context, SessionFates sessions, Ke
         _previous.Write(key.Name);
         _count++;
         _delays.See(key.Name, key.Entry);
-        if (record.Length > CommandEncoding.MaxBytes - MarginBytes)
-            Level = UploadPiece.Level;
         if (!key.UnknownField.IsEmpty)
             context.Report.LeftOut.Add(ConsulImport.UnknownFields, $"key: {Encoding.UTF8.GetString(key.UnknownField)}");
         if (key.Entry.Session is { } session)

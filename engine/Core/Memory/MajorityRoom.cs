@@ -47,9 +47,6 @@ public sealed class MajorityRoom
     /// <summary>A report holds so long. A question that takes longer is overdue.</summary>
     private const int ValidMs = 1000;
 
-    /// <summary>An older release counts each question as a fault of the caller.</summary>
-    private const int UnlimitedValidMs = 60_000;
-
     /// <summary>After so long without a report, a voter may have restarted smaller, or another leader may have filled it.</summary>
     private const int ForgottenMs = 10_000;
 
@@ -155,8 +152,7 @@ public sealed class MajorityRoom
         return MemoryVerdict.Fits;
     }
 
-    private static bool IsRecent(Voter voter, long nowMs) =>
-        nowMs - voter.Last?.AtMs < (voter.IsUnlimited ? UnlimitedValidMs : ValidMs);
+    private static bool IsRecent(Voter voter, long nowMs) => nowMs - voter.Last?.AtMs < ValidMs;
 
     private static bool IsOverdue(Voter voter, long nowMs) => nowMs - voter.Open?.AtMs > ValidMs;
 
@@ -195,7 +191,7 @@ public sealed class MajorityRoom
         // The shell may have lost a question for a lack of memory.
         if (nowMs - voter.Open?.AtMs < 2 * PatienceMs)
             return;
-        if (voter.Last is null || (nowMs - voter.Last.AtMs > ForgottenMs && !voter.IsUnlimited))
+        if (voter.Last is null || nowMs - voter.Last.AtMs > ForgottenMs)
             voter.CreditUntilBytes = Math.Min(voter.CreditUntilBytes, _spentBytes + FirstCreditBytes);
         voter.Open = new Question(++_questions, claim, nowMs, _spentBytes);
         ToAsk.Add(KeyValuePair.Create(voter.Id, claim));
@@ -224,8 +220,6 @@ public sealed class MajorityRoom
         public long CreditUntilBytes { get; set; } = RoomReport.UnlimitedBytes;
 
         public bool IsSilent { get; set; }
-
-        public bool IsUnlimited => !IsSilent && Report.Marks == RoomReport.Unlimited.Marks;
 
         public bool IsFull { get; set; }
     }

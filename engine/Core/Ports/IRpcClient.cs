@@ -90,7 +90,7 @@ public enum ServerMethod : byte
     /// <summary>An exchange of the WAN pool that passes mesh gateways.</summary>
     WanExchange = 32,
 
-    /// <summary><see cref="Propose"/> for a traced write: a W3C traceparent of 55 bytes precedes the command. Needs feature level 6.</summary>
+    /// <summary><see cref="Propose"/> for a traced write: a W3C traceparent of 55 bytes precedes the command.</summary>
     ProposeTraced = 46,
 
     /// <summary>One call of a client agent's stream of views.</summary>
@@ -99,7 +99,7 @@ public enum ServerMethod : byte
     /// <summary>Returns what the doctor wants to know of a server. Sends a token, which needs operator:read.</summary>
     Doctor = 48,
 
-    /// <summary>Returns the newest archives in the backup directory of a server. Needs feature level 8.</summary>
+    /// <summary>Returns the newest archives in the backup directory of a server.</summary>
     Backups = 52,
 
     /// <summary>Returns the server's contact with its leader, at once or when that is lost.</summary>
@@ -168,6 +168,11 @@ public sealed class ServerErrorException(byte code, string text) : Exception(tex
     public byte Code { get; } = code;
 }
 
+/// <summary>Decides whether a call goes on waiting at a server that answers no ping. Asked about once a second; must not block.</summary>
+/// <param name="server">The silent server.</param>
+/// <param name="isRetired">True if new calls no longer use the connection, because it may be the cause.</param>
+public delegate bool SilencePolicy(ServerAddress server, bool isRetired);
+
 /// <summary>Sends messages, calls and streams to other servers. Thread-safe.</summary>
 public interface IRpcClient
 {
@@ -192,11 +197,15 @@ public interface IRpcClient
     ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>
-    /// Makes a call whose server may send parts before its answer. Each part starts the timeout again. For a server that does not offer
-    /// parts in its welcome, it is an ordinary call.
+    /// Makes a call whose server may send parts before its answer. Each part starts the timeout again.
     /// </summary>
     ValueTask<ReadOnlyMemory<byte>> CallAsync(
         ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, PartReceiver? receiver, TimeSpan timeout,
+        CancellationToken cancellation) => CallAsync(to, method, request, timeout, cancellation);
+
+    /// <summary>Makes a call that may outlast the silence of its server. Other calls fail when the server answers no ping.</summary>
+    ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, SilencePolicy keepsWaiting,
         CancellationToken cancellation) => CallAsync(to, method, request, timeout, cancellation);
 
     /// <summary>True while a long answer of this server is arriving over a slow link.</summary>

@@ -20,8 +20,6 @@ public readonly ref struct ClientWrite(long timeTicks, ReadOnlySpan<byte> access
 
     public static CommandKind Kind => CommandKind.ClientWrite;
 
-    public static int Level => FeatureLevel.AccessControl;
-
     public void Write(FieldWriter to)
     {
         Span<byte> time = stackalloc byte[sizeof(long)];

@@ -4,46 +4,24 @@ namespace Praetor.Core.State;
 
 /// <summary>
 /// Lets servers of two releases run together. Each server publishes the highest level it supports in gossip. When all servers support a
-/// level, the leader puts it in force with a log entry; it never falls. A command that older releases cannot read declares the level it
-/// needs, and is refused until that level is in force.
+/// level, the leader puts it in force with a log entry; it never falls. A command or record that needs more than <see cref="Floor"/>
+/// declares its level, and is refused until that is in force.
 /// </summary>
 public static class FeatureLevel
 {
-    /// <summary>
-    /// The highest level that this release supports. Raise it with the first command, record or field that the release before cannot read.
-    /// </summary>
-    public const int Supported = Move;
+    /// <summary>The level that every admitted server supports. A leader puts it in force before its first write.</summary>
+    public const int Floor = 9;
 
-    /// <summary>The highest level that a leader puts in force by itself. Only <c>move start</c> needs a higher one.</summary>
-    public const int Usual = Consul2;
+    /// <summary>The highest level that this release supports. Raise it with the first thing that the last release cannot read.</summary>
+    public const int Supported = Floor;
 
-    /// <summary>The level that access control needs.</summary>
-    public const int AccessControl = 2;
-
-    /// <summary>The level that config entries, certificates and intentions need.</summary>
-    public const int Mesh = 3;
-
-    /// <summary>The level that the history of keys and checks needs.</summary>
-    public const int History = 4;
-
-    /// <summary>The level that replication between datacenters needs.</summary>
+    /// <summary>From this level on, an entry of the log may move the CA to another trust domain. Stored logs have lower levels.</summary>
     public const int Federation = 5;
 
-    /// <summary>The level that leases, fenced writes, commands in pieces, rate limits and the JWTs of gateways need.</summary>
-    public const int Leases = 6;
+    /// <summary>From this level on, the history and transactions limit large values. Stored logs have lower levels.</summary>
+    public const int LargeValues = 6;
 
-    /// <summary>
-    /// The level that writing one intention without its entry needs. Servers that support it also read single instances of a node.
-    /// </summary>
-    public const int SingleIntentions = 7;
-
-    /// <summary>The level for the additions of Consul 1.22 to 2.1: named ports, names of tokens, new fields of entries.</summary>
-    public const int Consul2 = 8;
-
-    /// <summary>The level that a move from Consul needs.</summary>
-    public const int Move = 9;
-
-    /// <summary>Gossip tag of a server with the level it supports. Releases before level 1 have no such tag.</summary>
+    /// <summary>Gossip tag of a server with the level it supports.</summary>
     public const string Tag = "feature_level";
 
     /// <summary>Checks a level that the log or a snapshot puts in force.</summary>
@@ -60,7 +38,7 @@ public static class FeatureLevel
 /// <summary>Raises the feature level. The level never falls.</summary>
 public sealed record SetFeatureLevel(long Wanted) : ICommand<SetFeatureLevel>
 {
-    /// <summary>Names the index at which the servers compare their states. It changes nothing, also on an older release.</summary>
+    /// <summary>Names the index at which the servers compare their states. It changes nothing.</summary>
     public static SetFeatureLevel Marker { get; } = new(0);
 
     public static CommandKind Kind => CommandKind.FeatureLevelSet;

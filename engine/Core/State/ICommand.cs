@@ -14,7 +14,7 @@ public interface ICommand<TSelf> where TSelf : ICommand<TSelf>, allows ref struc
     /// <summary>First byte of the encoding.</summary>
     static abstract CommandKind Kind { get; }
 
-    /// <summary>The feature level that the command requires; 0 for commands older than feature levels.</summary>
+    /// <summary>The feature level that the command requires; 0 if <see cref="FeatureLevel.Floor"/> has it.</summary>
     static virtual int Level => 0;
 
     /// <summary>Names of its timers.</summary>

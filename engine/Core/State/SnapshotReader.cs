@@ -152,13 +152,7 @@ internal static class SnapshotReader
     internal static string TypeOf(ReadOnlySpan<byte> record) => s_byTag[record[0]]?.Type ?? SnapshotRecord.IndexType;
 
     /// <summary>The feature level that a record needs.</summary>
-    internal static int LevelOf(ReadOnlySpan<byte> record) => (SnapshotTag)record[0] switch
-    {
-        SnapshotTag.Service => CatalogCodec.LevelOfService(record[1..]),
-        SnapshotTag.ConfigEntry => ConfigEntries.EntrySnapshot.LevelOf(record[1..]),
-        SnapshotTag.Session => Sessions.SessionRecord.LevelOf(record[1..]),
-        _ => s_byTag[record[0]]?.Level ?? 0,
-    };
+    internal static int LevelOf(ReadOnlySpan<byte> record) => s_byTag[record[0]]?.Level ?? 0;
 
     private static void ReadOne(ReadOnlySpan<byte> record, StateBatch state, ulong highestIndex = ulong.MaxValue)
     {

@@ -26,7 +26,7 @@ internal delegate void RestoreRecord(ref FieldReader from, StateBatch state);
 /// <param name="Tag">First byte of the record.</param>
 /// <param name="Restore">Restores the record.</param>
 /// <param name="Type">Name in the output of <c>snapshot inspect</c> (cli 12).</param>
-/// <param name="Level">The feature level that a restore of an archive with this record needs.</param>
+/// <param name="Level">The feature level that a restore of this record needs; 0 if <see cref="FeatureLevel.Floor"/> has it.</param>
 internal sealed record SnapshotRecord(SnapshotTag Tag, RestoreRecord Restore, string Type = SnapshotRecord.IndexType, int Level = 0)
 {
     /// <summary>Name for records without their own.</summary>

@@ -27,7 +27,7 @@ internal static class StateRegistry
     /// <summary>All tables, in the order of a snapshot.</summary>
     public static readonly ISnapshotTable[] Tables =
     [
-        // This comes first, so that an older release reports that it is too old before it finds an unknown record.
+        // This comes first, so that a server reports an unsupported level before it finds an unknown record.
         new FeatureLevelSnapshot(),
         new KvSnapshot(),
         new CatalogSnapshot(),

@@ -157,10 +157,6 @@ public sealed record StateRoot
         History = HistoryTable.Empty,
     };
 
-    /// <summary>Encodes a client's command, with its author as soon as all servers understand that.</summary>
-    public CommandBuffer Encode<T>(T command, string accessorId, int tailLength = 0) where T : IClientCommand<T>, allows ref struct =>
-        FeatureLevel >= State.FeatureLevel.AccessControl ? command.EncodeFor(accessorId, tailLength) : command.Encode(tailLength);
-
     /// <summary>The state for an archive, without data that belongs to the servers and waiting clients of this cluster.</summary>
     public StateRoot ForArchive() =>
         this with { FeatureLevel = 0, Move = null, Staged = null, Uploads = [], LastRestore = "", Forwarded = DeduplicationTable.Empty };

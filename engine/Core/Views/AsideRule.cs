@@ -33,7 +33,7 @@ public static class AsideRule
         bool Counts(LeaderAnswer? other) => KeepsUp(other) || (isAside && other?.Contact.AgeMs < LaggingMs);
         // A burst of writes gives all servers a backlog. So the others must prove that they have none: silence may be overload.
         if (hasBacklog)
-            return 2 * others.Count(other => other is { CountsApplied: true } && Counts(other)) > others.Count;
+            return 2 * others.Count(Counts) > others.Count;
         // It lacks entries that a majority has stored. If it hears a leader and gets no answer at all, its own link is the cause.
         int answering = others.Count(static other => other is not null);
         return answering == 0 ? own.IsKnown && others.Count > 0 : 2 * others.Count(Counts) > answering;
@@ -42,17 +42,16 @@ public static class AsideRule
 
 /// <summary>A server's answer to a question about its leader. Wire format.</summary>
 /// <param name="Contact">What it knows of the leader.</param>
-/// <param name="CountsApplied">False for 0.5.0 and earlier, whose age counts from any heartbeat.</param>
-public readonly record struct LeaderAnswer(LeaderContact Contact, bool CountsApplied = true)
+public readonly record struct LeaderAnswer(LeaderContact Contact)
 {
-    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    /// <summary>Reads the contact that <see cref="Write"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static LeaderAnswer Read(ref FieldReader reader) => new(LeaderContact.Read(ref reader), !reader.AtEnd && reader.Bool());
+    public static LeaderAnswer Read(ref FieldReader reader) => new(LeaderContact.Read(ref reader));
 
-    /// <summary>Writes it. Older agents read only the contact.</summary>
+    /// <summary>Writes it. The flag tells a server of 0.6.0 that the age counts from what was applied.</summary>
     public void Write(FieldWriter writer)
     {
         Contact.Write(writer);
-        writer.Bool(CountsApplied);
+        writer.Bool(true);
     }
 }

@@ -52,7 +52,7 @@ internal enum DeliveryItem : byte
     /// <summary>A <see cref="ViewEnd"/>.</summary>
     End = 3,
 
-    /// <summary>A snapshot without its rows. They follow among the real changes. Only if <see cref="ViewCall.TakesPieces"/>.</summary>
+    /// <summary>A snapshot without its rows. They follow among the real changes.</summary>
     Outline = 4,
 
     /// <summary>The changes with which an outline is complete.</summary>

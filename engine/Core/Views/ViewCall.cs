@@ -69,10 +69,7 @@ public sealed partial record ViewCall([Field(1)] ulong Stream)
     /// <summary>Numbers of views that the agent has ended.</summary>
     [Field(8)] public IReadOnlyList<int> Drops { get; init; } = [];
 
-    /// <summary>
-    /// The agent takes views in pieces, and the answer may have the next piece of one. It is no field of its own, because servers up to
-    /// 0.5.0 would refuse the call.
-    /// </summary>
+    /// <summary>True if the answer may have the next piece of a view.</summary>
     public bool TakesPieces => Drops.Contains(PieceMark);
 
     /// <summary>Encodes the call.</summary>

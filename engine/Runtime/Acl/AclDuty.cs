@@ -47,8 +47,6 @@ public sealed class AclDuty(ServerRuntime server, Func<string> initialManagement
     /// <summary>False after a failure, and while a token may expire: no event tells that the wall clock has reached its end.</summary>
     private async Task<bool> WriteMissingAsync()
     {
-        if (server.Root.FeatureLevel < FeatureLevel.AccessControl)
-            return true;
         try
         {
             bool isNew = server.Root.Acl.BootstrapIndex == 0, isWritten = true;

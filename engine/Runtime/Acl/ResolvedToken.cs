@@ -11,7 +11,7 @@ namespace Praetor.Runtime.Acl;
 /// <param name="Policies">Its policies in this datacenter, including those of roles and identities.</param>
 public sealed record ResolvedToken(string AccessorId, DateTimeOffset? ExpirationTime, IReadOnlyList<AclPolicyRecord> Policies);
 
-/// <summary>A question for a token: by a client agent with the secret alone, as in releases before federation, or by a server of another datacenter.</summary>
+/// <summary>A question for a token: by a client agent with the secret alone, or by a server of another datacenter.</summary>
 /// <param name="Secret">The token's secret.</param>
 /// <param name="Elsewhere">The other datacenter; null for the local one.</param>
 public readonly record struct TokenQuestion(string Secret, string? Elsewhere = null)

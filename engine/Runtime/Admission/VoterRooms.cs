@@ -82,10 +82,6 @@ internal sealed class VoterRooms(string ownId, Func<ClusterConfiguration> server
             index = lastIndex();
             report = RoomReport.Decode((await ask(id, new RoomQuestion(claim, index).Encode()).ConfigureAwait(false)).Span);
         }
-        catch (ServerErrorException older) when (older.Message.EndsWith("is not known", StringComparison.Ordinal))
-        {
-            report = RoomReport.Unlimited;
-        }
         catch (Exception failure)
             when (failure is ServerCallException or ServerErrorException or OperationCanceledException or ObjectDisposedException)
         {

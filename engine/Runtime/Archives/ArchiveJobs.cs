@@ -148,8 +148,8 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
     private void Restore(ServerRuntime server, ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
     {
         (ConsensusView consensus, ServerWrites writes) = (server.Consensus, server.Writes);
-        int level = Math.Max(archive.Summary.Level, condition is null ? 0 : CommitRestoreIf.Level);
-        // A server of an older release would refuse what it cannot read, and its state would differ from then on.
+        int level = archive.Summary.Level;
+        // A server below that level would refuse what it cannot read, and its state would differ from then on.
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
         bool hasAccessControl = consensus.Root.Acl.IsSetUp;

@@ -45,7 +45,7 @@ public sealed class ArchiveState
         {
             var tables = new MemoryStream();
             ConsulImport import = Translate(open(), summary.Index, options, now, tables, keys: null);
-            int level = Math.Max(ArchiveReader.CheckState(tables), import.KeysLevel);
+            int level = ArchiveReader.CheckState(tables);
             Func<Stream, Stream> withKeys = import.SecondPass(tables.GetBuffer().AsMemory(0, (int)tables.Length));
             return new ArchiveState(summary with { Level = level, IsOfConsul = true }, () => withKeys(open()), import.Report);
         }

@@ -234,9 +234,7 @@ public sealed class ServerBackups
             writer.Int(Newest(Reports(target), static report => report.LastId).LastId);
             writer.Bool(target.IsBucket);
         });
-        // Releases before this feature level do not know the question.
-        IEnumerable<DatacenterServer> others = directory.All.Where(
-            server => server.Id != NodeId && server.Status == MemberStatus.Alive && server.FeatureLevel >= FeatureLevel.Consul2);
+        IEnumerable<DatacenterServer> others = directory.All.Where(server => server.Id != NodeId && server.Status == MemberStatus.Alive);
         target.Others = [.. (await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false)).OfType<BackupReport>()];
 
         async Task<BackupReport?> AskAsync(DatacenterServer server)
@@ -249,7 +247,7 @@ public sealed class ServerBackups
                 // Only the leader knows which of its uploads have failed their read-back.
                 if (report is not null && target.IsBucket && _server.IsReadyLeader)
                     report = report with { LastId = 0, UnrestoredId = 0 };
-                // A server may have another bucket, and a release without buckets answers for its directory.
+                // A server may have another bucket.
                 return target.IsBucket && report?.Directory != target.Schedule.Plan.Place ? null : report;
             }
             catch (Exception silent) when (silent is ServerCallException or ServerErrorException or InvalidDataException)

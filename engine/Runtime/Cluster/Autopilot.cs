@@ -117,9 +117,9 @@ public sealed class Autopilot
             if (replaced is not null)
                 return;
         }
-        else if (ServerHealthEvaluator.ToDemote(state, rules) is { } leaving)
+        else if ((ServerHealthEvaluator.ToDemote(state, rules) ?? ServerHealthEvaluator.DevToDemote(state)) is { } demoted)
         {
-            await SetVoteAsync(leaving, isVoter: false).ConfigureAwait(false);
+            await SetVoteAsync(demoted, isVoter: false).ConfigureAwait(false);
             return;
         }
 
@@ -157,7 +157,7 @@ public sealed class Autopilot
         else if (isVoter)
             AutopilotLog.Promoted(_log, judged.Name, judged.Id);
         else
-            AutopilotLog.Demoted(_log, judged.Name, judged.Id);
+            AutopilotLog.Demoted(_log, judged.LeavingFor is null ? "has no disk" : "is leaving", judged.Name, judged.Id);
     }
 
     /// <summary>
@@ -183,8 +183,8 @@ internal static partial class AutopilotLog
     [LoggerMessage(Level = LogLevel.Information, Message = "Promoting server: name={Name} id={Id}")]
     public static partial void Promoted(ILogger log, string name, string id);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Demoting server, because it is leaving: name={Name} id={Id}")]
-    public static partial void Demoted(ILogger log, string name, string id);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Demoting server, because it {Reason}: name={Name} id={Id}")]
+    public static partial void Demoted(ILogger log, string reason, string name, string id);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Vote of a server not changed yet: name={Name} reason={Reason}")]
     public static partial void VoteUnchanged(ILogger log, string name, string reason);

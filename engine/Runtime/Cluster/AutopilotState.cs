@@ -27,6 +27,9 @@ public sealed record JudgedServer(string Id, string Name, string Address, Member
 
     /// <summary>True if it has lost its vote lately.</summary>
     public bool WasVoter { get; init; }
+
+    /// <inheritdoc cref="Routing.DatacenterServer.IsDev"/>
+    public bool IsDev => Tags.ContainsKey(Routing.DatacenterServer.DevTag);
 }
 
 /// <summary>Autopilot's evaluation of all servers. Immutable.</summary>

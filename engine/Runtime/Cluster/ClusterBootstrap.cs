@@ -39,7 +39,12 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
     /// <summary>The configuration that this server must create; null if another server is responsible or some are missing.</summary>
     private ClusterConfiguration? Wanted()
     {
-        List<DatacenterServer> there = [.. directory.All.Where(static each => each.Status == MemberStatus.Alive).OrderBy(static each => each.Id, StringComparer.Ordinal)];
+        // A -dev agent gets no vote here, and the leader adds it later. One that has a cluster of its own still stops the bootstrap.
+        List<DatacenterServer> there =
+        [
+            .. directory.All.Where(static each => each is { Status: MemberStatus.Alive } and not { IsDev: true, ClusterId: "" })
+                .OrderBy(static each => each.Id, StringComparer.Ordinal),
+        ];
         if (there.Find(each => each.IsBootstrap && each.Id != ownId) is { } other)
             return Tell(LogLevel.Error, $"Member {other.Name} has bootstrap mode. Expect disabled.");
         if (there.Find(each => each.ClusterId.Length > 0 && each.Id != ownId) is { } founded)

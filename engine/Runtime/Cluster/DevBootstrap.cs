@@ -87,7 +87,8 @@ public sealed class DevBootstrap(
         List<DatacenterServer> alive = [.. known.Where(static each => each.Status == MemberStatus.Alive)];
         if (alive.Count == 0)
             return false;
-        ServerMember[] members = [.. alive.Select(static each => new ServerMember(each.Id, each.Address, IsVoter: true))];
+        bool hasDisks = alive.Exists(static each => !each.IsDev);
+        ServerMember[] members = [.. alive.Select(each => new ServerMember(each.Id, each.Address, IsVoter: !(hasDisks && each.IsDev)))];
         if (await form(members, cancellation).ConfigureAwait(false) is { } refusal)
         {
             Tell(refusal);

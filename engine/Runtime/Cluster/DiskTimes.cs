@@ -27,7 +27,7 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
     /// <summary>The commits that this server leads. Optional.</summary>
     public SyncTimes? Commits { get; init; }
 
-    /// <summary>The time in which a server ends 99 of 100 syncs. Null if it is unknown: it has no disk, an older release, or does not answer.</summary>
+    /// <summary>The time in which a server ends 99 of 100 syncs. Null if it is unknown: it has no disk, or does not answer.</summary>
     /// <param name="id">Node id of the server.</param>
     public TimeSpan? Of(string id) => id == ownId ? own?.Percentile99 : Answered(id, 0);
 
@@ -45,15 +45,14 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
         using var timer = time.Ticker(s_period);
         do
         {
-            // Releases before this feature level do not know the question.
-            IEnumerable<DatacenterServer> others = directory.All.Where(server => server.Id != ownId && server.Status == MemberStatus.Alive && server.FeatureLevel >= FeatureLevel.History);
+            IEnumerable<DatacenterServer> others = directory.All.Where(server => server.Id != ownId && server.Status == MemberStatus.Alive);
             (string Id, byte[] Times)[] answers = await Task.WhenAll(others.Select(server => AskAsync(server, cancellation))).ConfigureAwait(false);
             Volatile.Write(ref _answers, answers.Where(static answer => answer.Times.Length > 0).ToDictionary(static answer => answer.Id, static answer => answer.Times));
         }
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Answers another server in microseconds: the disk, then commits if there were any. A candidate appends one byte. Older releases ignore what they do not know.</summary>
+    /// <summary>Answers another server in microseconds: the disk, then commits if there were any. A candidate appends one byte.</summary>
     internal static ReadOnlyMemory<byte> Encode(SyncTimes? own, SyncTimes? commits, bool isCandidate)
     {
         TimeSpan[] times = own?.Percentile99 is not { } disk ? [] : commits?.Median is { } commit ? [disk, commit] : [disk];

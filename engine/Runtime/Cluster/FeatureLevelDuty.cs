@@ -8,13 +8,19 @@ namespace Praetor.Runtime.Cluster;
 
 /// <summary>
 /// Duty of the leader: raises the feature level when all servers of the datacenter support a higher one. A server that is down counts with
-/// the level last seen in gossip. A server unknown to gossip supports none.
+/// the level last seen in gossip. A server unknown to gossip counts with the floor.
 /// </summary>
 public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory directory, string ownId, TimeProvider time, ILogger log)
 {
     private readonly DutyRounds _rounds = new(server, time);
     private readonly Lock _gate = new();
     private Task<bool> _raising = Task.FromResult(true);
+
+    /// <summary>The level that is put in force whatever gossip says of the servers.</summary>
+    internal int Floor { get; init; } = FeatureLevel.Floor;
+
+    /// <summary>Puts the floor into the log before any other write of this leader, because the level decides what some entries do.</summary>
+    public void PrecedeWrites() => server.Writes.RaiseLevel = () => server.IsReadyLeader ? RaiseAsync() : Task.CompletedTask;
 
     /// <summary>Runs until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => _rounds.RunAsync(RaiseAsync, cancellation);
@@ -25,7 +31,7 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
     /// <summary>
     /// Raises the level now, as far as all servers support it; false if the write has failed. Callers at the same time share one attempt.
     /// </summary>
-    public Task<bool> RaiseAsync()
+    internal Task<bool> RaiseAsync()
     {
         lock (_gate)
             return _raising = _raising.IsCompleted ? TryRaiseAsync() : _raising;
@@ -43,7 +49,9 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
     }
 
     private int LevelOf(ServerMember member) =>
-        member.Id == ownId ? FeatureLevel.Usual : Math.Min(directory.Find(member.Id)?.FeatureLevel ?? 0, FeatureLevel.Usual);
+        member.Id == ownId
+            ? FeatureLevel.Supported
+            : Math.Clamp(directory.Find(member.Id)?.FeatureLevel ?? 0, Floor, FeatureLevel.Supported);
 }
 
 /// <summary>Log events of the feature level.</summary>

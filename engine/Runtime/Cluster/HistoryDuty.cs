@@ -14,18 +14,16 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
     private readonly Lock _gate = new();
     private Task<bool> _setting = Task.FromResult(false);
     private Task _starting = Task.CompletedTask;
-    private (long Term, bool HasLevel) _startedAt;
+    private long _startedInTerm;
 
     /// <summary>
     /// Puts the size into the log before any other write of this leader, if no history is kept yet. Otherwise the first writes of a new
-    /// cluster would leave no versions, and a restore would drop those of its archive. Only the order of the log changes, so servers of
-    /// older releases apply the same.
+    /// cluster would leave no versions, and a restore would drop those of its archive.
     /// </summary>
-    /// <param name="levels">Raises the feature level that the history needs.</param>
-    public void PrecedeWrites(FeatureLevelDuty levels)
+    public void PrecedeWrites()
     {
         if (maxBytes > 0)
-            server.Writes.StartHistory = () => StartOnceAsync(levels);
+            server.Writes.StartHistory = StartOnceAsync;
     }
 
     /// <summary>Runs until cancelled.</summary>
@@ -36,24 +34,21 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
         return rounds.RunAsync(SetAsync, cancellation);
     }
 
-    /// <summary>Tries once per term, and again when the level is in force. Writes do not wait for a server that lacks the level.</summary>
-    private Task StartOnceAsync(FeatureLevelDuty levels)
+    /// <summary>Tries once per term, so that a refusal does not delay every write.</summary>
+    private Task StartOnceAsync()
     {
         if (server.ReadyTerm is not { } term)
             return Task.CompletedTask;
-        (long, bool) now = (term, server.Root.FeatureLevel >= FeatureLevel.History);
         lock (_gate)
         {
-            if (_starting.IsCompleted && _startedAt != now)
-                (_startedAt, _starting) = (now, StartAsync(levels));
+            if (_starting.IsCompleted && _startedInTerm != term)
+            {
+                _startedInTerm = term;
+                _starting = SetAsync();
+            }
+
             return _starting;
         }
-    }
-
-    private async Task StartAsync(FeatureLevelDuty levels)
-    {
-        await levels.RaiseAsync().ConfigureAwait(false);
-        await SetAsync().ConfigureAwait(false);
     }
 
     /// <summary>False if the write has failed. Callers at the same time share one attempt.</summary>
@@ -68,8 +63,6 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
         long before = server.Root.History.MaxBytes;
         long wanted = WantedBytes();
         if (before == wanted)
-            return true;
-        if (server.Root.FeatureLevel < FeatureLevel.History)
             return true;
         if (await server.TryProposeAsLeaderAsync(new LimitHistory(wanted).Encode()).ConfigureAwait(false) is null)
             return false;

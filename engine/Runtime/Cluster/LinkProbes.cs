@@ -53,7 +53,7 @@ public sealed class LinkProbes(IRpcClient calls, Func<string, ServerAddress> add
             using var reply = new MemoryStream();
             try
             {
-                // The padding is in the header, because a server of 0.5.0 reads only that.
+                // The receiver reads the padding from the header.
                 byte[] header = [.. Padding(), .. Encoding.UTF8.GetBytes(furtherId)];
                 await calls.SendStreamAsync(addressOf(serverId), ServerMethod.ProbeLink, header, Stream.Null, reply, either.Token)
                     .ConfigureAwait(false);
@@ -61,7 +61,7 @@ public sealed class LinkProbes(IRpcClient calls, Func<string, ServerAddress> add
             }
             catch (ServerErrorException)
             {
-                // A server of 0.5.0 refuses the method. It can be called, and is no witness.
+                // A server that refuses the probe can be called, and is no witness.
                 return [];
             }
             catch (Exception lost) when (lost is ServerCallException or OperationCanceledException)

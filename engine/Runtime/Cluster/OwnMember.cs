@@ -35,6 +35,9 @@ public sealed record ServerFacts
     /// <summary>True in bootstrap mode.</summary>
     public bool Bootstrap { get; init; }
 
+    /// <summary>True with -dev, which keeps the log only in memory.</summary>
+    public bool IsDev { get; init; }
+
     /// <summary>bootstrap_expect; 0 if not configured.</summary>
     public int BootstrapExpect { get; init; }
 
@@ -63,17 +66,15 @@ public static class OwnMember
     /// <summary>Tag with Praetor's own version and commit; <c>build</c> has the level of Consul's API.</summary>
     private const string ReleaseTag = "praetor";
 
-    /// <summary>The version that all releases without <see cref="ReleaseTag"/> report.</summary>
-    private const string UntaggedRelease = "0.1.0";
-
-    /// <summary>The release of the member with these tags; empty for a server that gossip does not know, and so has no tags.</summary>
-    public static string ReleaseOf(IReadOnlyDictionary<string, string> tags) =>
-        tags.GetValueOrDefault(ReleaseTag) ?? (tags.Count > 0 ? UntaggedRelease : "");
+    /// <summary>The release of the member with these tags; empty if gossip does not tell.</summary>
+    public static string ReleaseOf(IReadOnlyDictionary<string, string> tags) => tags.GetValueOrDefault(ReleaseTag, "");
 
     /// <summary>The member of a server in the LAN pool.</summary>
     public static Member Lan(AgentOptions agent, ServerFacts server)
     {
         SortedList<string, string> tags = Tags(agent, server);
+        if (server.IsDev)
+            tags[DatacenterServer.DevTag] = "1";
         if (server.SerfWanPort > 0)
             tags["wan_join_port"] = Text(server.SerfWanPort);
         if (server.SerfWanPort > 0 && server.WanAddress.Length > 0 && server.WanAddress != agent.Address)

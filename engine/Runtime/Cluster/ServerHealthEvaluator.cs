@@ -47,7 +47,14 @@ internal static class ServerHealthEvaluator
     /// cluster bears fewer failures.
     /// </summary>
     public static JudgedServer? ToPromote(AutopilotState state, TimeSpan stabilization) => state.Servers.FirstOrDefault(server =>
-        IsCandidate(server) && server is { IsHealthy: true, LastIndex: > 0 } && (server.StableFor >= stabilization || server.WasVoter));
+        IsCandidate(server) && MayVote(server, state) && server is { IsHealthy: true, LastIndex: > 0 }
+        && (server.StableFor >= stabilization || server.WasVoter));
+
+    /// <summary>Returns a -dev follower that votes although a healthy server with a disk does, too.</summary>
+    public static JudgedServer? DevToDemote(AutopilotState state) =>
+        state.Servers.Any(static server => server is { IsDev: false, IsVoter: true, IsHealthy: true })
+            ? state.Servers.FirstOrDefault(static server => server is { IsDev: true, IsVoter: true, IsLeader: false })
+            : null;
 
     /// <summary>
     /// Returns the next leaving server to give up its vote, if any. It waits for others that stop with it. The voters never fall below
@@ -66,8 +73,9 @@ internal static class ServerHealthEvaluator
     }
 
     /// <summary>True while a server waits for a change of its vote that should follow at once.</summary>
-    public static bool IsUrgent(AutopilotState state) => state.Servers.Any(static server =>
-        server.IsVoter ? server.LeavingFor is not null : server.WasVoter && IsCandidate(server) && server.StableFor < s_urgentTime);
+    public static bool IsUrgent(AutopilotState state) => state.Servers.Any(server => server.IsVoter
+        ? server.LeavingFor is not null
+        : server.WasVoter && IsCandidate(server) && MayVote(server, state) && server.StableFor < s_urgentTime);
 
     /// <summary>
     /// Returns the dead voter whose place a newcomer takes, if any. It must go first: beside it the newcomer would raise the majority, and
@@ -98,6 +106,10 @@ internal static class ServerHealthEvaluator
     }
 
     private static bool IsCandidate(JudgedServer server) => server is { IsVoter: false, Status: MemberStatus.Alive, LeavingFor: null };
+
+    /// <summary>No majority with a disk may depend on a -dev agent. A voter that gossip does not know may be either.</summary>
+    private static bool MayVote(JudgedServer server, AutopilotState state) =>
+        !server.IsDev || !state.Servers.Any(static other => other is { IsVoter: true, IsDev: false, Tags.Count: > 0 });
 
     private static bool IsGone(JudgedServer server) => IsDeadInGossip(server) && server.SinceContact >= RaftServer.ContactTime;
 

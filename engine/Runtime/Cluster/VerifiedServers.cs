@@ -145,11 +145,6 @@ public sealed class VerifiedServers(ServerRuntime server, string ownName, Func<I
             // A host could pass the connection on to a real server.
             return Encoding.UTF8.GetString(answer.Span) == IdentityOf(asked) ? null : "a server of another name or address answers there";
         }
-        catch (ServerErrorException unknown) when (unknown.Message.EndsWith("is not known", StringComparison.Ordinal))
-        {
-            // An older release has shown its certificate and its id in the handshake.
-            return null;
-        }
         catch (Exception failed) when (failed is ServerCallException or ServerErrorException or OperationCanceledException)
         {
             return GoQuote.Printable((failed.InnerException ?? failed).Message);

@@ -27,7 +27,7 @@ internal sealed class ComparisonCalls(ServerRuntime server, IRpcClient calls)
 
     /// <summary>Asks another server.</summary>
     /// <exception cref="ServerCallException">It does not answer.</exception>
-    /// <exception cref="ServerErrorException">It refuses, or has an older release.</exception>
+    /// <exception cref="ServerErrorException">It refuses.</exception>
     public async Task<ComparisonReport> AskAsync(string id, ComparisonRequest request, CancellationToken cancellation)
     {
         ServerAddress address = server.Consensus.ServerAddressOf(id);

@@ -153,8 +153,7 @@ internal sealed class ComparisonDuty(
 
     private long UntilDueMs()
     {
-        // Releases before the first feature level cannot read a marker.
-        if (Servers.Servers.Count < 2 || server.LeaderId is null || server.LoadedRoot is not { FeatureLevel: > 0 })
+        if (Servers.Servers.Count < 2 || server.LeaderId is null || server.LoadedRoot is null)
             return ComparisonSchedule.PeriodMs;
         // A server that is behind, or is being healed, would not see its marker, and would propose one after the other.
         if (server.Freshness.Age.TotalMilliseconds > BehindMs)

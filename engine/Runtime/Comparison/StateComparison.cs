@@ -82,7 +82,7 @@ public sealed class StateComparison
 
     /// <summary>Asks a server, which may be this one.</summary>
     /// <exception cref="ServerCallException">It does not answer.</exception>
-    /// <exception cref="ServerErrorException">It refuses, or has an older release.</exception>
+    /// <exception cref="ServerErrorException">It refuses.</exception>
     public Task<ComparisonReport> AskAsync(string id, ComparisonRequest request, CancellationToken cancellation) =>
         id == _server.Status.ServerId ? AnswerAsync(request, cancellation) : _calls.AskAsync(id, request, cancellation);
 

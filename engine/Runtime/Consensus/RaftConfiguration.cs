@@ -64,7 +64,6 @@ public sealed record RaftConfiguration(IReadOnlyList<RaftServer> Servers, long I
             writer.Int((long)server.SinceContact.TotalMilliseconds);
         }
 
-        // Older releases neither write nor read these.
         foreach (RaftServer server in Servers)
             writer.Byte((byte)server.Faults);
         return buffer.Span.ToArray();
@@ -79,7 +78,7 @@ public sealed record RaftConfiguration(IReadOnlyList<RaftServer> Servers, long I
         var servers = new RaftServer[Math.Max(0, reader.OptionalCount(MinimumServerBytes))];
         for (int i = 0; i < servers.Length; i++)
             servers[i] = new RaftServer(new ServerMember(reader.Text(), reader.Text(), reader.Bool()), reader.Bool(), reader.Int(), TimeSpan.FromMilliseconds(reader.Int()));
-        for (int i = 0; i < servers.Length && !reader.AtEnd; i++)
+        for (int i = 0; i < servers.Length; i++)
             servers[i] = servers[i] with { Faults = (ServerFaults)reader.Byte() };
         return new RaftConfiguration(servers, index);
     }

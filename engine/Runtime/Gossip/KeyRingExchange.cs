@@ -48,7 +48,7 @@ public sealed class KeyRingExchange(IKeyRing? ring, TimeProvider time, ILogger l
             return _running.Contains(Convert.ToHexString(hash));
     }
 
-    /// <summary>Older releases read no further than the key. The random end makes each request unique.</summary>
+    /// <summary>Encodes a request. The random end makes each request unique.</summary>
     internal static byte[] Request(KeyRingAction action, ReadOnlyMemory<byte> key, string serverId = "") => FieldWriter.ToBytes(writer =>
     {
         writer.Byte(PoolExchange.Version);

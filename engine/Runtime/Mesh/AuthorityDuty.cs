@@ -69,18 +69,10 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
         var backoff = new Backoff(TimeSpan.FromSeconds(2), LongestPause);
         int failures = 0;
         var state = new DutyState("mesh authority", cancellation);
-        var rounds = new DutyRounds(server, time);
         var pace = new LoopPace(time, cancellation);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task leadershipChange = server.NextLeadershipChange, restore = replaced.Next;
-            List<Task> events = rounds.NextEvents();
-            if (server.Root.FeatureLevel < FeatureLevel.Mesh)
-            {
-                await Task.WhenAny(events).WaitAsync(cancellation).ConfigureAwait(false);
-                continue;
-            }
-
             TimeSpan wait = s_period;
             if (server.IsReadyLeader && await WorkAsync(cancellation).ConfigureAwait(false) is { } error)
             {

@@ -49,7 +49,7 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             bool isDone = !HasNews() || await TryBindAsync(cancellation).ConfigureAwait(false);
             if (!isDone)
                 _inputs = null;
-            // An earlier leader that leads again has been woken by the changes of others.
+            // A former leader that leads again has been woken by the changes of others.
             await entries.WaitAsync(isDone && !_writing.IsFailing ? s_longestWait : s_retryPause, cancellation).ConfigureAwait(false);
         }
     }

@@ -33,7 +33,7 @@ public sealed class BootstrapDuty(ServerRuntime server, Func<IReadOnlyList<Confi
     /// <summary>Returns false if this server cannot write at the moment, or a refused entry is still missing.</summary>
     private async Task<bool> TryWriteAsync(CancellationToken cancellation)
     {
-        if (server.ReadyTerm is not { } term || server.Root.FeatureLevel < FeatureLevel.Mesh)
+        if (server.ReadyTerm is not { } term)
             return true;
         if (term == _doneTerm)
             return !ReportMissing();

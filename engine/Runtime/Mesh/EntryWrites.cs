@@ -124,8 +124,6 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
             return (null, done);
         if (change.Expected is { } expected && expected != (stored?.ModifyIndex ?? 0))
             return (null, done with { Outcome = CommandOutcome.NotApplied });
-        if (change.Entry?.Level > root.FeatureLevel)
-            return (null, done with { Outcome = CommandOutcome.Refused, Refusal = FeatureLevel.Refusal(change.Entry.Level, root.FeatureLevel) });
         EntryTable entries = root.ConfigEntries;
         if (EntryGraph.Refusal(entries, kind, change.Name, change.Entry, runtime.Datacenter, entries.Links, blamed) is { } conflict)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = conflict });
@@ -145,5 +143,5 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
         stored is not null && wanted.Kind.Encode(wanted, hasStatus).AsSpan().SequenceEqual(stored.Kind.Encode(stored, hasStatus));
 
     private static CommandBuffer Encode<T>(T command, Caller? caller, StateRoot root) where T : IClientCommand<T> =>
-        caller is null ? command.Encode() : root.Encode(command, caller.AccessorId);
+        caller is null ? command.Encode() : command.EncodeFor(caller.AccessorId);
 }

@@ -13,21 +13,17 @@ namespace Praetor.Runtime.Mesh;
 /// </summary>
 public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, VirtualRange? ipv6, TimeProvider time, ILogger log)
 {
-    /// <summary>A new cluster agrees on the feature level just after its first election.</summary>
-    private const int QuietRounds = 10;
-
     private readonly DutyState _room = DutyState.Lapsing("virtual addresses");
-    private int _roundsWithoutLevel;
     private bool _wasFull;
 
-    /// <summary>Called when the ranges are in force, or the servers have agreed on a level without them.</summary>
+    /// <summary>Called when the ranges are in force, or do not fit.</summary>
     public Action? Finished { get; init; }
 
     /// <summary>Runs until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) =>
         new DutyRounds(server, time, WatchTable.VirtualIps).RunAsync(() => WorkAsync(server.Root), cancellation);
 
-    /// <summary>False if the write has failed or does not fit, the range is full, or the warning of a missing level is to come.</summary>
+    /// <summary>False if the write has failed or does not fit, or the range is full.</summary>
     private async Task<bool> WorkAsync(StateRoot root)
     {
         VirtualIps given = root.Catalog.VirtualIps;
@@ -38,15 +34,10 @@ public sealed class VirtualRangeDuty(ServerRuntime server, VirtualRange? ipv4, V
             VirtualRangeLog.Full(log, smaller.Text);
         _wasFull |= isFull;
         _room.Set(isFull ? $"the range {smaller.Text} is used up" : null);
-        if (wanted == given.Ranges || root.FeatureLevel is > 0 and < FeatureLevel.Consul2)
-            Finished?.Invoke();
         if (wanted == given.Ranges)
-            return !isFull;
-        if (root.FeatureLevel < FeatureLevel.Consul2)
         {
-            if (++_roundsWithoutLevel == QuietRounds)
-                VirtualRangeLog.Waits(log, FeatureLevel.Refusal(FeatureLevel.Consul2, root.FeatureLevel));
-            return _roundsWithoutLevel >= QuietRounds;
+            Finished?.Invoke();
+            return !isFull;
         }
 
         if (!await FitsAsync(wanted, root).ConfigureAwait(false))
@@ -76,9 +67,6 @@ internal static partial class VirtualRangeLog
 {
     [LoggerMessage(Level = LogLevel.Information, Message = "virtual addresses have moved to the configured ranges: ipv4={V4} ipv6={V6}")]
     public static partial void Moved(ILogger log, string v4, string v6);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "the configured ranges of virtual addresses are not in force: error={Error}")]
-    public static partial void Waits(ILogger log, string error);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "too few virtual addresses, further services use the default range: range={Range}")]
     public static partial void Full(ILogger log, string range);

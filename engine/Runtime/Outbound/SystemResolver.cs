@@ -71,11 +71,14 @@ public static class SystemResolver
         }
     }
 
+#pragma warning disable RS0030 // The one place that gives host names to .NET.
+    private static IPAddress[] LookUp(string name) =>
+        ReservedNames.Includes(name) ? ReservedNames.LookUp(name) : Dns.GetHostAddresses(name);
+#pragma warning restore RS0030
+
     private static NameLookups Create(SystemFiles files)
     {
         int threads = Math.Clamp(files.MaxTasks() / ShareOfTasks, 1, HostShape.Current.LookupThreads);
-#pragma warning disable RS0030 // The one place that gives host names to .NET.
-        return new NameLookups(Dns.GetHostAddresses, files.ListsHost, threads, TimeProvider.System);
-#pragma warning restore RS0030
+        return new NameLookups(LookUp, files.ListsHost, threads, TimeProvider.System);
     }
 }

@@ -40,7 +40,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
 
     private async Task LeadAsync(CancellationToken cancellation)
     {
-        // What this server saw as an earlier leader is out of date.
+        // What this server saw in an earlier term is out of date.
         streams.Forget(static _ => true);
         var term = new Term(Moment.Of(time));
         Dictionary<string, Task> dialing = [];

@@ -13,12 +13,9 @@ namespace Praetor.Runtime.Routing;
 /// </summary>
 /// <param name="router">The router.</param>
 /// <param name="calls">Sends the questions.</param>
-/// <param name="askOlder">Asks a server of a release without <see cref="ServerMethod.Leader"/> whether it knows a leader.</param>
 /// <param name="time">Clock.</param>
 /// <param name="log">Log.</param>
-public sealed class LeaderWatch(
-    ServerRouter router, IRpcClient calls, Func<ServerAddress, TimeSpan, CancellationToken, ValueTask<bool>> askOlder, TimeProvider time,
-    ILogger log)
+public sealed class LeaderWatch(ServerRouter router, IRpcClient calls, TimeProvider time, ILogger log)
 {
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -65,28 +62,18 @@ public sealed class LeaderWatch(
         RouterLog.Left(log, move.From.Name, move.To.Name);
         router.Use(move.To.Id);
         router.Leave(move.From.Id);
-        if (router.HasWrites && move.From.HasLeaderWatch)
+        if (router.HasWrites)
             await AskAsync(move.From, LeaderQuestion.Release, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Returns null without an answer. Failed calls are the router's matter.</summary>
     private async Task<LeaderContact?> AskAsync(DatacenterServer server, LeaderQuestion question, CancellationToken cancellation)
     {
-        bool waits = question == LeaderQuestion.Watch && server.HasLeaderWatch;
+        bool waits = question == LeaderQuestion.Watch;
         // Another datacenter may be far, and a new connection to it takes several round trips.
         int answerMs = server.Datacenter.Length > 0 ? 3 * LeaderSearch.AnswerMs : LeaderSearch.AnswerMs;
         TimeSpan timeout = TimeSpan.FromMilliseconds(answerMs + (waits ? LeaderSearch.WatchMs : 0));
-        if (server.HasLeaderWatch)
-            return (await CallAsync(calls, server, question, timeout, cancellation).ConfigureAwait(false))?.Contact;
-        try
-        {
-            bool isKnown = await askOlder(server.Target, timeout, cancellation).ConfigureAwait(false);
-            return new LeaderContact(isKnown, isKnown ? 0 : LeaderContact.LostMs);
-        }
-        catch (Exception lost) when (IsNoAnswer(lost))
-        {
-            return null;
-        }
+        return (await CallAsync(calls, server, question, timeout, cancellation).ConfigureAwait(false))?.Contact;
     }
 
     /// <summary>Asks a server about its leader. Returns null without an answer.</summary>

@@ -13,31 +13,31 @@ namespace Praetor.Runtime.Routing;
 /// <param name="Status">Its status in gossip.</param>
 /// <param name="Expect">Its bootstrap_expect; 0 if not configured.</param>
 /// <param name="IsBootstrap">True if it runs in bootstrap mode.</param>
-/// <param name="ClusterId">Id of its cluster; empty if it has none or runs a release without cluster ids.</param>
+/// <param name="ClusterId">Id of its cluster; empty if it has none.</param>
 /// <param name="FeatureLevel">Highest feature level that it supports.</param>
 public sealed record DatacenterServer(string Id, string Name, string Address, MemberStatus Status, int Expect, bool IsBootstrap, string ClusterId = "", int FeatureLevel = 0)
 {
-    /// <summary>Tag of a server that feeds and relays views. Agents forward all questions to servers without it.</summary>
+    /// <summary>Tag of a server that feeds and relays views. Agents of 0.6.0 read it.</summary>
     public const string ViewsTag = "ft_vw";
 
-    /// <summary>Tag of a server that reports the loss of its leader to agents that wait for it.</summary>
+    /// <summary>Tag of a server that reports the loss of its leader to agents that wait for it. Agents of 0.6.0 read it.</summary>
     public const string LeaderWatchTag = "ft_lw";
 
-    /// <summary>True if its release reports the loss of its leader.</summary>
-    public bool HasLeaderWatch { get; init; }
+    /// <summary>Tag of a -dev agent in the LAN pool.</summary>
+    public const string DevTag = "dev";
+
+    /// <summary>True for a -dev agent. It loses its log when it stops, so it has no vote beside servers with disks.</summary>
+    public bool IsDev { get; init; }
 
     /// <summary>Its datacenter, if that is not this one.</summary>
     public string Datacenter { get; init; } = "";
-
-    /// <summary>True if its release feeds views.</summary>
-    public bool HasViews { get; init; }
 
     /// <summary>The address for calls.</summary>
     public ServerAddress Target => new(Id, Address, Datacenter);
 
     /// <summary>
-    /// True if it belongs to another cluster and must not be added to this one. For an older release without a cluster id, bootstrap mode
-    /// shows that it has formed its own cluster. Other datacenters never had servers without one.
+    /// True if it belongs to another cluster and must not be added to this one. Without a cluster id, bootstrap mode
+    /// shows that it is about to form its own cluster. A server of another datacenter needs an id to count.
     /// </summary>
     public bool IsForeignTo(string clusterId) => ClusterId.Length > 0 ? ClusterId != clusterId : IsBootstrap || Datacenter.Length > 0;
 
@@ -54,8 +54,7 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
         (string endPoint, string clusterId) = (new IPEndPoint(address, port).ToString(), tags.GetValueOrDefault(PoolClusters.Tag, ""));
         return new DatacenterServer(id, member.Name, endPoint, member.Status, expect, tags.ContainsKey("bootstrap"), clusterId, level)
         {
-            HasViews = tags.ContainsKey(ViewsTag),
-            HasLeaderWatch = tags.ContainsKey(LeaderWatchTag),
+            IsDev = tags.ContainsKey(DevTag),
         };
     }
 

@@ -22,6 +22,12 @@ public sealed class ClusterReplacedException() : IOException("rpc error making c
 /// <summary>This agent has exceeded its call rate (limits.rpc_rate). Shown as 429.</summary>
 public sealed class CallRateException() : IOException("RPC rate limit exceeded");
 
+/// <summary>Returns a blocking query without the time that it has already waited.</summary>
+/// <param name="request">The query as it was first sent.</param>
+/// <param name="wait">How long a server may have held that.</param>
+/// <param name="waited">The time since then.</param>
+public delegate ReadOnlyMemory<byte> WaitShortener(ReadOnlyMemory<byte> request, TimeSpan wait, TimeSpan waited);
+
 /// <summary>
 /// Sends requests to the servers of a datacenter: those of a client agent to its own one (gossip-raft 8), those of a server to another one. Uses one server at a
 /// time and moves to the next when it fails. Each agent has a random order, so that agents spread over the servers. Thread-safe.
@@ -42,7 +48,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
     private readonly List<string> _order = [];
-    private readonly Dictionary<string, CancellationTokenSource> _alive = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CancellationTokenSource> _notGone = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CancellationTokenSource> _notLeft = new(StringComparer.Ordinal);
     private readonly ChangeSignal _changed = new();
     private readonly UsedCluster _cluster = new(time);
@@ -52,10 +58,12 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private int _writes;
     private long _balancedAt;
     private volatile string? _feedingId;
-    private int _hasLoggedNoViews;
 
-    /// <summary>Log for one line about the first server whose release has no views. Optional.</summary>
+    /// <summary>Log for the moves to other servers. Optional.</summary>
     public ILogger? Log { get; init; }
+
+    /// <summary>Shortens a blocking query of <see cref="ServerMethod.Http"/> that is repeated. Optional.</summary>
+    public WaitShortener? ShortenWait { get; set; }
 
     /// <summary>Round-trip times in seconds by member name. If set, near servers come first.</summary>
     public Func<IReadOnlyDictionary<string, double>>? RoundTrips { get; init; }
@@ -71,6 +79,16 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
 
     /// <summary>True while a request is under way that must not be repeated.</summary>
     internal bool HasWrites => Volatile.Read(ref _writes) > 0;
+
+    /// <summary>A read leaves a silent server only for another server, or for another connection.</summary>
+    private SilencePolicy ReadWaits => field ??= (server, isRetired) => !TryAvoid(server.Id) && !isRetired;
+
+    /// <summary>A write keeps its deadline. It cannot be repeated, so an early end would only turn a late success into a doubt.</summary>
+    private SilencePolicy WriteWaits => field ??= (server, _) =>
+    {
+        TryAvoid(server.Id);
+        return true;
+    };
 
     /// <summary>
     /// Calls servers until one answers, or until <paramref name="wait"/> and the hold time have passed. A request that may have been
@@ -91,6 +109,8 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         long start = time.GetTimestamp();
         TimeSpan limit = wait + holdTime;
         string cluster = "";
+        ReadOnlyMemory<byte> repeated = request;
+        TimeSpan waitLeft = wait;
         Count();
         for (int attempt = 1; ; attempt++)
         {
@@ -101,12 +121,13 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             cluster = _cluster.Id;
             string failure;
             long sent = attempt == 1 ? start : time.GetTimestamp();
-            // Only its server knows whether a write may be repeated, so a write stays there until that answers or dies.
-            CancellationToken answers = TokenOf(isRead ? _notLeft : _alive, server.Id);
+            // Only its server knows whether a write may be repeated, so a write stays there until that answers or leaves.
+            CancellationToken answers = TokenOf(isRead ? _notLeft : _notGone, server.Id);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
-                return await calls.CallAsync(server, method, request, wait + timeout, either.Token).ConfigureAwait(false);
+                return await calls.CallAsync(server, method, repeated, waitLeft + timeout, isRead ? ReadWaits : WriteWaits, either.Token)
+                    .ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (answers.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
@@ -146,10 +167,17 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             bool isFirstAcross = attempt == 1 && server.Datacenter.Length > 0;
             if (isFirstAcross && elapsed < wait)
                 limit = elapsed + holdTime;
-            if (elapsed + pause >= limit && !(isFirstAcross && directory.All.Count > 1))
+            bool hasTimeForSecond = attempt == 1 && elapsed < wait + timeout;
+            if (elapsed + pause >= limit && !((isFirstAcross || hasTimeForSecond) && directory.All.Count > 1))
                 throw new IOException(failure);
             // A cancelled Delay would continue on the pool, and runs of the simulator could not be repeated.
             await time.Delay(pause, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
+            if (wait > TimeSpan.Zero && method == ServerMethod.Http && ShortenWait is { } shorten)
+            {
+                TimeSpan waited = time.GetElapsedTime(start);
+                repeated = shorten(request, wait, waited);
+                waitLeft = waited < wait ? wait - waited : TimeSpan.Zero;
+            }
         }
     }
 
@@ -168,7 +196,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         for (int left = directory.All.Count; ; left--)
         {
             ServerAddress server = Choose() ?? throw new NoServersException();
-            CancellationToken answers = TokenOf(isRead ? _notLeft : _alive, server.Id);
+            CancellationToken answers = TokenOf(isRead ? _notLeft : _notGone, server.Id);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -198,9 +226,6 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     }
 
     /// <inheritdoc/>
-    public bool HasViews => ChooseForViews() is { } server && FeedsViews(server);
-
-    /// <inheritdoc/>
     public bool IsReceiving => ChooseForViews() is { } server && calls.IsReceiving(server);
 
     /// <inheritdoc/>
@@ -209,8 +234,6 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         ReadOnlyMemory<byte> request, PartReceiver? pushed, TimeSpan timeout, CancellationToken cancellation)
     {
         ServerAddress server = ChooseForViews() ?? throw new NoServersException();
-        if (!FeedsViews(server))
-            throw new NotSupportedException("the server has no views");
         _feedingId = server.Datacenter.Length > 0 ? server.Id : null;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(TokenOf(_notLeft, server.Id), cancellation);
         try
@@ -250,8 +273,8 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     }
 
     /// <summary>
-    /// Handles a change of a member. Cancels calls to a failed server: it may be frozen with its connections open, and another server can
-    /// answer.
+    /// Handles a change of a member. A failed server may only be paused: its writes keep their deadlines, and its reads are repeated
+    /// if another server can answer. One that has left ends all its calls.
     /// </summary>
     public void OnMember(MemberChange change)
     {
@@ -260,8 +283,12 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         // The former name of a renamed server.
         if (directory.Find(gone.Id) is { Status: MemberStatus.Alive } current && current.Name != gone.Name)
             return;
-        Cancel(_alive, gone.Id);
-        Cancel(_notLeft, gone.Id);
+        bool mayReturn = change.Kind == MemberChangeKind.Failed;
+        if (!mayReturn)
+            Cancel(_notGone, gone.Id);
+        // A blocking query must not hide the loss of another datacenter.
+        if (!mayReturn || directory.Find(gone.Id) is not { Datacenter: "" } || HasOtherThan(gone.Id))
+            Cancel(_notLeft, gone.Id);
         _changed.Raise();
     }
 
@@ -308,6 +335,18 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         Cancel(_notLeft, id);
     }
 
+    private bool HasOtherThan(string id) => Living().Exists(server => server.Id != id);
+
+    /// <summary>Sends new calls to another server than a silent one. False if no other is alive.</summary>
+    private bool TryAvoid(string id)
+    {
+        if (!HasOtherThan(id))
+            return false;
+        if (id == _usedId)
+            Failed(id);
+        return true;
+    }
+
     private void Count()
     {
         _calls?.Add(1);
@@ -323,15 +362,6 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     /// </summary>
     private ServerAddress? ChooseForViews() =>
         _feedingId is { } id && directory.Find(id) is { Status: MemberStatus.Alive } feeding ? feeding.Target : Choose();
-
-    private bool FeedsViews(ServerAddress server)
-    {
-        if (directory.Find(server.Id) is not { HasViews: false } older)
-            return true;
-        if (Log is not null && Interlocked.Exchange(ref _hasLoggedNoViews, 1) == 0)
-            RouterLog.NoViews(Log, older.Name);
-        return false;
-    }
 
     private CancellationToken TokenOf(Dictionary<string, CancellationTokenSource> sources, string id)
     {
@@ -451,10 +481,6 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
 
 internal static partial class RouterLog
 {
-    [LoggerMessage(Level = LogLevel.Information,
-        Message = "a server's release has no views, so reads are forwarded to it until it is upgraded: server={Server}")]
-    public static partial void NoViews(ILogger log, string server);
-
     [LoggerMessage(Level = LogLevel.Warning,
         Message = "a server has no leader while another has one, so requests go there: server={Server} next={Next}")]
     public static partial void Left(ILogger log, string server, string next);

@@ -15,13 +15,13 @@ namespace Praetor.Runtime.Server;
 /// </summary>
 internal sealed class AbandonedRestores : IDisposable
 {
-    /// <summary>Follows the sender in an id. The ids of older releases have none.</summary>
+    /// <summary>Follows the sender in an id. An id in a stored log may have none.</summary>
     private const char SenderEnd = '_';
 
     /// <summary>A restore without a new part ends after this time if its sender is silent, too.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromSeconds(Thresholds.UnheardSeconds);
 
-    /// <summary>Otherwise after this one. A server of an older release does not abort its restores.</summary>
+    /// <summary>Otherwise after this one. Its sender may have failed to abort it.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);

@@ -4,7 +4,7 @@ namespace Praetor.Runtime.Server;
 
 /// <summary>
 /// Checks a <see cref="CommandBuffer.Condition"/> about an ACL record or a prepared query against the state that its command will follow.
-/// The leader does it before the log, so the stored command is one that older releases read. Thread-safe.
+/// The leader does it before the log, so the stored command has no condition. Thread-safe.
 /// </summary>
 /// <param name="consensus">The state and the term.</param>
 internal sealed class ConditionalWrites(ConsensusView consensus)

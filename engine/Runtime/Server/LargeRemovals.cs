@@ -50,5 +50,5 @@ public static class LargeRemovals
     }
 
     private static ValueTask<CommandResult> WriteAsync<T>(ServerRuntime server, T command, string accessorId) where T : IClientCommand<T> =>
-        server.ProposeAsync(server.Root.Encode(command, accessorId), CancellationToken.None);
+        server.ProposeAsync(command.EncodeFor(accessorId), CancellationToken.None);
 }

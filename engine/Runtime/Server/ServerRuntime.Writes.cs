@@ -64,12 +64,6 @@ public sealed partial class ServerRuntime
         CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation) =>
         _router.ProposeWithValueAsync(write, value, maxBytes, cancellation);
 
-    /// <summary>False if a write should be one log entry, because it fits into one and not all servers know pieces yet.</summary>
-    public bool MayUsePieces(long lengthBytes) => _router.MayUsePieces(lengthBytes);
-
-    /// <summary>Returns why a write that needs a feature level is refused, or null. It waits a moment for the level.</summary>
-    public ValueTask<string?> LevelRefusalAsync(int needed) => _writes.LevelRefusalAsync(needed);
-
     /// <summary>Keeps a large value that was just found in the heap, until disposed.</summary>
     public IDisposable Hold(KvEntry entry) => _apply.Held.Hold(entry.Version);
 

@@ -206,7 +206,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// </summary>
     public Task NextLeadershipChange => _consensus.LeadershipChanged.Next;
 
-    /// <summary>Id of this server's cluster. Empty if the server belongs to none, or to one formed by a release without cluster ids.</summary>
+    /// <summary>Id of this server's cluster. Empty if the server belongs to none.</summary>
     public string ClusterId => _consensus.Now.Servers.ClusterId;
 
     /// <summary>Id for a cluster that this server forms.</summary>

@@ -13,6 +13,9 @@ internal sealed class ServerWrites(ConsensusView consensus, RaftLoop raftLoop, S
 
     private readonly ConditionalWrites _conditional = new(consensus);
 
+    /// <summary>Puts <see cref="FeatureLevel.Floor"/> in force. Below it, writes wait for the returned task. Optional.</summary>
+    public Func<Task>? RaiseLevel { get; set; }
+
     /// <summary>Switches the history on. While it is off, the writes of this leader wait for the returned task. Optional.</summary>
     public Func<Task>? StartHistory { get; set; }
 
@@ -76,6 +79,8 @@ internal sealed class ServerWrites(ConsensusView consensus, RaftLoop raftLoop, S
         if (!checks.HasFlag(WriteChecks.Level) || consensus.IsCopy)
             return null;
         ClientWrite.Stamp(command, time.GetUtcNow());
+        if (consensus.Root.FeatureLevel < FeatureLevel.Floor && kind != CommandKind.FeatureLevelSet && RaiseLevel is { } raise)
+            await raise().ConfigureAwait(false);
         bool setsUp = kind is CommandKind.FeatureLevelSet or CommandKind.HistoryLimit;
         if (consensus.Root.History.MaxBytes == 0 && !setsUp && StartHistory?.Invoke() is { IsCompleted: false } starting)
             await starting.ConfigureAwait(false);

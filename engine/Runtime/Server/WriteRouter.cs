@@ -36,7 +36,7 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
         {
             long begun = Stopwatch.GetTimestamp();
             CommandKind kind = CommandTable.KindOf(command.Span);
-            bool isInPieces = command.Length > WholeCommandBytes && CommitUpload.TakesWhole(command.Span) && MayUsePieces(command.Length);
+            bool isInPieces = command.Length > WholeCommandBytes && CommitUpload.TakesWhole(command.Span);
             if (consensus.IsReadyLeader && !isInPieces)
             {
                 try
@@ -74,10 +74,6 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
         }
     }
 
-    /// <inheritdoc cref="ServerRuntime.MayUsePieces"/>
-    public bool MayUsePieces(long lengthBytes) =>
-        consensus.Root.FeatureLevel >= UploadPiece.Level || lengthBytes > CommandEncoding.MaxBytes;
-
     /// <inheritdoc cref="LeaderClient.EndHolds"/>
     public void EndHolds() => leader.EndHolds();
 
@@ -85,13 +81,7 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
 
     private bool IsAboveLevel(CommandBuffer command) => LevelOf(command) > consensus.Root.FeatureLevel;
 
-    private UploadSender NewUpload() => new(ProposeForUploadAsync, Guid.NewGuid().ToString());
-
-    /// <summary>The level is checked here, because an older leader would only answer that it cannot decode a piece.</summary>
-    private async ValueTask<CommandResult> ProposeForUploadAsync(CommandBuffer command, CancellationToken cancellation) =>
-        await here.LevelRefusalAsync(UploadPiece.Level).ConfigureAwait(false) is { } refusal
-            ? here.Refused(refusal)
-            : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
+    private UploadSender NewUpload() => new(ProposeAnywhereAsync, Guid.NewGuid().ToString());
 
     /// <summary>
     /// Retries until the hold time has passed. From the first attempt that may have reached a leader, the command carries a request id, so
@@ -134,7 +124,7 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
                 }
                 catch (ServerErrorException refused) when (refused.Message == ConsensusRpcHandler.Undecodable && IsAboveLevel(command))
                 {
-                    // A leader of an older release does not know the command, so it cannot name the level.
+                    // A leader below the command's level cannot decode it, so it cannot name that level.
                     return here.Refused(FeatureLevel.Refusal(LevelOf(command), consensus.Root.FeatureLevel));
                 }
                 catch (Exception again) when (LeaderClient.IsWorthAnotherTry(again))
@@ -153,11 +143,11 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
         throw mayBeWritten ? new LeadershipLostException() : new NoLeaderException();
     }
 
-    /// <summary>An older leader would refuse a traced write, so the trace ends here until all servers know the method.</summary>
+    /// <summary>Sends a write to the leader, with the trace if there is one.</summary>
     private ValueTask<ReadOnlyMemory<byte>> SendAsync(
         ServerAddress to, ReadOnlyMemory<byte> command, TraceSpan? span, CancellationToken cancellation)
     {
-        if (span is null || consensus.Root.FeatureLevel < FeatureLevel.Leases)
+        if (span is null)
             return leader.CallAsync(to, ServerMethod.Propose, command, cancellation);
         byte[] traced = [.. Encoding.ASCII.GetBytes(TraceParent.Of(span)), .. command.Span];
         return leader.CallAsync(to, ServerMethod.ProposeTraced, traced, cancellation);

@@ -32,7 +32,7 @@ internal static class FollowerCalls
         }
         catch (Exception)
         {
-            // The server has no views. Forwarding gives the right answers.
+            // An unexpected failure ends only the views. Forwarding gives the right answers.
             run(() => follower.EndAll(ViewEnd.Unsupported));
         }
 

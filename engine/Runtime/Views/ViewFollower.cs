@@ -96,7 +96,7 @@ public sealed class ViewFollower : IDisposable
         {
             if (!_views.TryGetValue(key, out view))
             {
-                if (!_recent.Admits(key, willRepeat, waits, NowMs) || _own.IsDown || !_servers.HasViews)
+                if (!_recent.Admits(key, willRepeat, waits, NowMs) || _own.IsDown)
                     return null;
                 if (FollowerOf(datacenter) is not { } follower)
                 {

@@ -185,7 +185,7 @@ public sealed class ViewRelays
     {
         if (call.ResumeIndex is null)
             return null;
-        if (_maxBytes == 0 || _serversOf(call.Datacenter) is not { HasViews: true })
+        if (_maxBytes == 0 || _serversOf(call.Datacenter) is null)
         {
             _ended.Add(call.Follows.Count, ViewMeters.Label(ViewEnd.Unreachable));
             return null;

@@ -59,14 +59,14 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
         {
             ViewEnd.TooLarge or ViewEnd.Evicted => "it does not fit into views.max_bytes or the heap, or a plan has too many clusters",
             ViewEnd.TooMany => "the agent or its server has too many views or tokens",
-            ViewEnd.Unsupported => "the server is of an older release",
+            ViewEnd.Unsupported => "the server cannot send such a view",
             ViewEnd.SlowFilter => "a subset's filter has a regular expression",
             ViewEnd.Late => "the server did not send its first rows in time",
             _ => null,
         };
         if (_obstacles.Count >= MaxObstacles)
             _obstacles.Clear();
-        ProblemKind kind = view.End == ViewEnd.Unsupported ? ProblemKind.OlderServer : ProblemKind.NoView;
+        ProblemKind kind = view.End == ViewEnd.Unsupported ? ProblemKind.Remark : ProblemKind.NoView;
         if (reason is null)
             _obstacles.TryRemove(view.Topic.Name, out _);
         else

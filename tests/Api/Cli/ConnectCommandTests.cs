@@ -5,7 +5,6 @@ namespace Praetor.Tests.Cli;
 /// <summary>connect ca and connect expose (mesh 7.3).</summary>
 public sealed class ConnectCommandTests
 {
-    private const string Lacks = ""","Problems":["leaf/api: Permission denied"]""";
     private const string Configuration = "/v1/connect/ca/configuration";
 
     private static readonly string[] s_expose = ["connect", "expose", "-service=web", "-ingress-gateway=ingress", "-port=8888"];
@@ -22,39 +21,6 @@ public sealed class ConnectCommandTests
             """);
 
         Assert.Equal((exitCode, output, ""), await RunAsync(agent, "connect", "explain", "web", "api"));
-    }
-
-    [Theory]
-    [InlineData("api", "api", "api", 2)]
-    [InlineData("api", "api", "api-2", 0)]
-    [InlineData("peer:east/api", "api?peer=east", "api?peer=east", 2)]
-    public async Task Explain_fails_only_if_every_proxy_of_the_caller_lacks_the_listener(string destination, string first, string second, int expected)
-    {
-        await using var agent = new FakeAgent();
-        agent.Answer("GET /v1/internal/mesh/explain", """{"Arrives":true,"Obstacles":[]}""");
-        agent.Answer("GET /v1/internal/mesh/live/web", $$"""[{"Problems":["listener {{first}}:127.0.0.1:1: in use"]},{"Problems":["listener {{second}}:127.0.0.1:1: in use"]}]""");
-
-        (int exitCode, string output, _) = await RunAsync(agent, "connect", "explain", "-format=json", "web", destination);
-        Assert.Equal((expected, expected == 0), (exitCode, output.Contains("\"Arrives\": true", StringComparison.Ordinal)));
-    }
-
-    [Theory]
-    [InlineData("", Lacks, Lacks, 2)]
-    [InlineData("", Lacks, "", 0)]
-    [InlineData("", Lacks, Lacks + ""","Certificates":{"leaf/api":"2030-01-01T00:00:00Z"}""", 0)]
-    [InlineData(""","Problems":["leaf/web: Permission denied"]""", "", "", 2)]
-    public async Task Explain_fails_only_if_all_proxies_at_one_end_lack_their_certificate(string caller, string one, string other, int code)
-    {
-        await using var agent = new FakeAgent();
-        agent.Answer("GET /v1/internal/mesh/explain", """
-            {"Arrives":true,"Obstacles":[],"Parts":[{"Service":"api","Percent":100,"Arrives":true,"Instances":[
-            {"Node":"a","ID":"out","Healthy":true,"Gateway":"out"},{"Node":"b","ID":"out","Healthy":true,"Gateway":"out"}]}]}
-            """);
-        agent.Answer("GET /v1/internal/mesh/live/web", $$"""[{"Node":"c"{{caller}} }]""");
-        agent.Answer("GET /v1/internal/mesh/live/out", $$"""[{"Node":"a","ID":"out"{{one}} },{"Node":"b","ID":"out"{{other}} }]""");
-
-        (int exitCode, string output, _) = await RunAsync(agent, "connect", "explain", "web", "api");
-        Assert.Equal((code, true), (exitCode, output.Contains("no certificate for", StringComparison.Ordinal)));
     }
 
     [Fact]

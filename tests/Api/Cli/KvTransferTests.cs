@@ -73,20 +73,6 @@ public sealed class KvTransferTests
     }
 
     [Theory]
-    [InlineData("", 404)]
-    [InlineData("Missing key name", 400)]
-    [InlineData("""[{"Key":"p","Flags":0,"Value":null,"ModifyIndex":5}]""", 200)]
-    public async Task The_answer_of_an_older_server_is_not_taken_for_a_history(string body, int status)
-    {
-        await using var agent = new FakeAgent();
-        agent.Answer("GET /v1/kv/p", body, status);
-        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address));
-
-        Assert.Equal(1, await console.RunAsync("kv", "history", "p"));
-        Assert.Contains("cannot list deleted keys", console.Error, StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData(new string[0], "Error! Missing DATA argument\n")]
     [InlineData(new[] { "" }, "Error! Empty DATA argument\n")]
     [InlineData(new[] { "@/nowhere" }, "Error! Failed to read file: open /nowhere: no such file or directory\n")]

@@ -3,7 +3,7 @@ using Praetor.Api.Config.Schema;
 
 namespace Praetor.Tests.Config;
 
-/// <summary>Settings that cannot take effect, but that an earlier release started with. They are left out with a warning.</summary>
+/// <summary>Settings that cannot take effect. They are left out with a warning.</summary>
 public class IgnoredSettingsTests
 {
     [Fact]

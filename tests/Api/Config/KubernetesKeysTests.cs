@@ -13,8 +13,8 @@ public class KubernetesKeysTests
         """;
 
     [Theory]
-    [InlineData("{}", """[false,"","k8s-sync","",false,true,"",true,"k8s",["*"],["kube-system","kube-public"],true,false,0,false,0]""")]
-    [InlineData(Sync, """[true,"t","n","o",true,false,"p",false,"g",["a"],[],false,true,2,true,2]""")]
+    [InlineData("{}", """[false,"","k8s-sync","",false,true,"",true,"k8s",["*"],["kube-system","kube-public"],true,false,0,false]""")]
+    [InlineData(Sync, """[true,"t","n","o",true,false,"p",false,"g",["a"],[],false,true,2,true]""")]
     public void Each_key_of_the_sync_has_its_default_and_is_read(string sync, string expected)
     {
         KubernetesSettings read = ConfigHarness.Good($$"""{"kubernetes": {"sync": {{sync}} } }""").Kubernetes;
@@ -30,7 +30,7 @@ public class KubernetesKeysTests
     [InlineData("""{"mesh_login": true}""", "kubernetes.mesh_login: only servers")]
     [InlineData("""{"sync": {"node_name": "a/b"}}""", "kubernetes.sync.node_name")]
     [InlineData("""{"sync": {"node_port_address": "1"}}""", "is none of ExternalFirst")]
-    [InlineData("""{"sync": {"mesh_routing": "pods"}}""", "is neither kubernetes nor accounts")]
+    [InlineData("""{"sync": {"mesh_routing": "accounts"}}""", "is not supported. Set it to kubernetes")]
     public void A_bad_value_is_refused(string stanza, string error) =>
         Assert.Contains(error, ConfigHarness.Error($$"""{"kubernetes": {{stanza}} }"""));
 

@@ -37,10 +37,9 @@ public sealed class ExaminationTests
         List<SeenAgent> servers = await asking;
 
         Assert.Equal(["s1", "s2", "s3", "s4"], _called);
-        Assert.Equal(["report", "older", "no answer in time", "malformed", "foreign"], servers.Select(static server => server switch
+        Assert.Equal(["report", "refused", "no answer in time", "malformed", "foreign"], servers.Select(static server => server switch
         {
             { Report: not null } => "report",
-            { IsOlder: true } => "older",
             { IsForeign: true } => "foreign",
             { Name: "s4", Silence.Length: > 0 } => "malformed",
             _ => server.Silence,
@@ -125,7 +124,7 @@ public sealed class ExaminationTests
         return to.Id switch
         {
             "s1" => new ServerReport("s1", 1, 1, [], []).Encode(),
-            "s2" => throw new ServerErrorException("method 48 is not known"),
+            "s2" => throw new ServerErrorException("refused"),
             _ => new byte[] { 200 },
         };
     }

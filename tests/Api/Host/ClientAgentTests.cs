@@ -9,6 +9,7 @@ using Praetor.Transport.Rpc;
 namespace Praetor.Tests.Host;
 
 /// <summary>A client agent answers as a server does: status, headers and body alike.</summary>
+[Essential]
 public sealed class ClientAgentTests(SharedCluster cluster) : IClassFixture<SharedCluster>
 {
     /// <summary>Headers that tell who answered, or when.</summary>

@@ -4,6 +4,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Host;
 
 /// <summary>Archives of a whole cluster (http-core 8.4), through servers and agents.</summary>
+[Essential]
 public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedCluster>
 {
     [Fact]

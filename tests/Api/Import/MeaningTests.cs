@@ -25,7 +25,7 @@ public sealed class MeaningTests
 
         ServiceRecord service = state.Load(new MemoryRecordHeap()).Catalog.Services().Single();
         Assert.Equal([new("http", 8080, false), new ServicePort("metrics", 9090, true)], service.Ports!);
-        Assert.Equal((9090, FeatureLevel.Consul2, 0), (service.Port, state.Summary.Level, state.Import!.LeftOut.All.Count));
+        Assert.Equal((9090, 0), (service.Port, state.Import!.LeftOut.All.Count));
     }
 
     [Fact]

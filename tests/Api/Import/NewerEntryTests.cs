@@ -29,14 +29,6 @@ public sealed class NewerEntryTests
     }
 
     [Fact]
-    public void Empty_forms_can_be_restored_while_older_servers_remain()
-    {
-        var listener = new { Name = "l", Port = 80, Protocol = "http", MaxRequestHeadersKB = (object?)null };
-        var gateway = new { Name = "x", TLS = new { Enabled = false, SDS = (object?)null }, Listeners = new[] { listener } };
-        Assert.InRange(Read(Archive(Entry("api-gateway", gateway))).Summary.Level, FeatureLevel.Mesh, FeatureLevel.Consul2 - 1);
-    }
-
-    [Fact]
     public void A_lost_check_or_condition_is_a_lost_meaning()
     {
         var rule = new { Filters = new { ExtAuthz = new { Enabled = true } }, Matches = new[] { new { Cookie = "a" } } };
@@ -55,6 +47,5 @@ public sealed class NewerEntryTests
         string stored = Encoding.UTF8.GetString(state.Load(new MemoryRecordHeap()).ConfigEntries.Find(kind, "x")!.Document.Span);
         Assert.All(parts, part => Assert.Contains(part, stored, StringComparison.Ordinal));
         Assert.Empty(state.Import!.LeftOut.All.Concat(state.Import.Attention.All).Concat(state.Import.MeaningLost.All));
-        Assert.Equal(FeatureLevel.Consul2, state.Summary.Level);
     }
 }

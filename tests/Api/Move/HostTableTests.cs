@@ -125,25 +125,6 @@ public sealed class HostTableTests : IAsyncLifetime
         Assert.Equal("no space", Assert.Single(_move.Hosts.Objections(revision: 2)).Text);
     }
 
-    [Fact]
-    public void A_report_of_the_last_release_is_read()
-    {
-        HostReport report = HostReport.Decode([1, (byte)'n', 0, 0, 0, 0, 0]);
-
-        Assert.Equal(("n", null, 0), (report.Node, report.Applied, report.Objections.Length));
-    }
-
-    [Fact]
-    public async Task A_server_of_the_last_release_takes_no_part_in_a_copy_that_was_formed_anew()
-    {
-        await _move.WriteAsync(s_first with { Revision = MoveState.Formation + 1 });
-
-        HostOrder order = await _move.ReportAsync("s1", isServer: true, applied: null);
-
-        Assert.Contains("upgrade Praetor", order.Refusal, StringComparison.Ordinal);
-        Assert.False(_move.Hosts.HasServer("id-s1"));
-    }
-
     /// <summary>The move wants s1. A capital is a voter.</summary>
     [Theory]
     [InlineData("OWN LEFT", 1, "OWN")]

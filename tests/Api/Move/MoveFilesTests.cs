@@ -116,7 +116,7 @@ public sealed class MoveFilesTests : IDisposable
         File.SetLastWriteTimeUtc(PathOf("raft/peers.json"), File.GetLastWriteTimeUtc(PathOf("praetor-move/switched")).AddSeconds(seconds));
 
         _files.RefuseOrdinaryStart();
-        _files.PrepareOrdinaryStart([]);
+        _files.PrepareOrdinaryStart();
 
         Assert.Equal((isTaken, !isTaken), (File.Exists(PathOf("praetor-move/raft/peers.json")), File.Exists(PathOf("raft/peers.json"))));
     }
@@ -129,7 +129,7 @@ public sealed class MoveFilesTests : IDisposable
         Switch();
         _files.Store(MoveUnderWay.First.Next(MovePhase.Finished));
 
-        _files.PrepareOrdinaryStart([]);
+        _files.OfferUsualPaths();
 
         Assert.Equal("id", File.ReadAllText(PathOf("node-id")));
         Assert.Empty(NamesIn("raft"));

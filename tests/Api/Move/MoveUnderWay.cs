@@ -27,7 +27,7 @@ internal sealed class MoveUnderWay(TestServer server) : IAsyncDisposable
         new HostTable(Server, new RuledCallers(new Dictionary<string, string> { ["c1"] = """node "c1" { policy = "write" }""" }), Time);
 
     public static async Task<MoveUnderWay> StartAsync() =>
-        new(await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.Move }));
+        new(await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.Floor }));
 
     public async Task WriteAsync(MoveState move) => Assert.True((await Server.ProposeAsLeaderAsync(new SetMove(move).Encode())).IsApplied);
 

@@ -347,7 +347,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     private void Intend(string action) =>
         _mesh.Write($$"""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"job","Action":"{{action}}"}]}""");
 
-    private void Answer(ProxyPlan plan) => _answers.Writer.TryWrite(new(200, 1, Encoding.UTF8.GetBytes(MeshState.Json(plan))));
+    private void Answer(ProxyPlan plan) => _answers.Writer.TryWrite(new(200, 1, MeshState.FirstChanges(plan)));
 
     /// <summary>Returns the state after the view has brought another intention. No time passes.</summary>
     private async Task<Followed<ProxyPlan>> ChangeAsync(string action)

@@ -258,14 +258,10 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
         Assert.All(acknowledged, key => Assert.True(root.Kv.TryGet(Encoding.UTF8.GetBytes(key), out _), key));
     }
 
-    [Theory]
-    [InlineData(FeatureLevel.Federation, ServerMethod.Propose)]
-    [InlineData(FeatureLevel.Leases, ServerMethod.ProposeTraced)]
-    public async Task A_traced_write_reaches_a_leader_without_traces_by_a_method_that_all_servers_know(int level, ServerMethod method)
+    [Fact]
+    public async Task A_traced_write_reaches_a_leader_without_traces()
     {
         await StartThreeAsync();
-        await _servers["s1"].ProposeAsync(new SetFeatureLevel(level).Encode(), CancellationToken.None);
-        await EventuallyAsync(() => _servers.Values.All(server => server.Root.FeatureLevel == level));
         using TraceSpan request = new Tracer(1, 1, static _ => { }, Random.Shared, TimeProvider.System).Begin("request", default)!;
         request.MakeCurrent();
         _network.Called.Clear();
@@ -273,7 +269,7 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
         foreach (ServerRuntime server in _servers.Values)
             Assert.True((await PutAsync(server, IdOf(server), "v")).IsApplied);
 
-        Assert.Equal([method], _network.Called.Distinct());
+        Assert.Equal([ServerMethod.ProposeTraced], _network.Called.Distinct());
     }
 
     [Fact]
@@ -281,7 +277,7 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
     {
         await StartThreeAsync();
         ServerRuntime leader = await LeaderAsync(), sender = _servers.Values.First(server => server != leader);
-        await sender.ProposeAsync(new SetFeatureLevel(FeatureLevel.Leases).Encode(), CancellationToken.None);
+        await sender.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         byte[] value = Storage.RandomBytes.Of(400_000, 1);
         var body = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         Task<CommandResult> write = sender.ProposeWithValueAsync(new SetKey("k"u8, 0, 0).Encode(), body.Reader.AsStream(), value.Length, CancellationToken.None).AsTask();

@@ -43,7 +43,7 @@ public sealed class InstanceReadTests
     [InlineData(null, "016e0200")]
     [InlineData("", "016e020000")]
     [InlineData("a", "016e02000161")]
-    public void A_request_names_its_instance_behind_what_older_servers_read(string? id, string bytes)
+    public void A_request_names_its_instance_last(string? id, string bytes)
     {
         Assert.Equal(bytes, Convert.ToHexStringLower(NodeReadingCodec.EncodeRequest("n", 1, TimeSpan.Zero, id)));
         Assert.Equal(("n", 1, TimeSpan.Zero, id), NodeReadingCodec.DecodeRequest(Convert.FromHexString(bytes)));

@@ -21,11 +21,11 @@ public sealed class FederationRequestTests
             to.Text("token");
             position.Write(to);
             to.Bool(true);
-            to.Bool(false);
+            to.Bool(true);
         });
 
         Assert.Equal(bytes, new KeyRequest("prefix", "token", position, MayWait: true).Encode());
-        Assert.Equal(bytes, KeyRequest.Decode(bytes.AsSpan(..^1)).Encode());
+        Assert.Equal(bytes, KeyRequest.Decode(bytes).Encode());
     }
 
     [Theory]

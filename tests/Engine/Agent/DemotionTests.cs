@@ -8,7 +8,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Agent;
 
 /// <summary>
-/// A catalog that refuses every registration, as servers of an earlier release do after a token has ended (http-agent 4.2).
+/// A catalog that refuses every registration, as after a token has ended (http-agent 4.2).
 /// </summary>
 public sealed class DemotionTests
 {

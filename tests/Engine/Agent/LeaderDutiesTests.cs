@@ -11,7 +11,7 @@ namespace Praetor.Tests.Agent;
 /// <summary>Members in the catalog (http-agent 4.3).</summary>
 public sealed class LeaderDutiesTests
 {
-    private static readonly ServerFacts s_facts = new() { GrpcPort = 8502, GrpcTlsPort = 8503, Release = "0.2.0+1a2b3c4d" };
+    private static readonly ServerFacts s_facts = new() { GrpcPort = 8502, GrpcTlsPort = 8503, Release = "1.2.3+1a2b3c4d" };
 
     private static readonly Member s_server = OwnMember.Lan(AgentHarness.Options, s_facts);
 
@@ -441,7 +441,7 @@ public sealed class LeaderDutiesTests
     public void A_server_tells_the_pool_what_it_is()
     {
         Assert.Equal($"acls=0,build=2.0.4:,dc=dc1,feature_level={FeatureLevel.Supported},ft_fs=1,ft_lw=1,ft_si=1,ft_vw=1,grpc_port=8502,"
-            + "grpc_tls_port=8503,id=11111111-2222-3333-4444-555555555555,port=8300,praetor=0.2.0+1a2b3c4d,raft_vsn=3,role=consul,"
+            + "grpc_tls_port=8503,id=11111111-2222-3333-4444-555555555555,port=8300,praetor=1.2.3+1a2b3c4d,raft_vsn=3,role=consul,"
             + "segment=,vsn=2,vsn_max=3,vsn_min=2,wan_join_port=8302",
             string.Join(',', s_server.Tags.Select(pair => $"{pair.Key}={pair.Value}")));
         Assert.Equal(("n1", 8301, MemberStatus.Alive), (s_server.Name, s_server.Port, s_server.Status));

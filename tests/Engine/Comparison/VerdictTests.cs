@@ -4,7 +4,7 @@ using Praetor.Core.Consensus;
 namespace Praetor.Tests.Comparison;
 
 /// <summary>
-/// Each word is a server, and the first is judged. A word has its two tables, or "-" without a digest. "o" marks an older release, "a" a
+/// Each word is a server, and the first is judged. A word has its two tables, or "-" without a digest. "o" marks another release, "a" a
 /// server that is set aside, and "n" one without a vote.
 /// </summary>
 public sealed class VerdictTests

@@ -87,16 +87,10 @@ public sealed class DiagnosisTests
             "critical mesh c1: `connect proxy` is refused: db."),
         ["the sidecar of a pod is refused"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.RefusedPodProxy, "c1", "db")] }),
             "critical mesh c1: a pod's sidecar is refused: db."),
-        ["a refused Envoy is one finding"] = (Facts("s1", s_well with
+        ["an Envoy is refused, and another is outdated"] = (Facts("s1", s_well with
         {
-            Symptoms = [new(SymptomKind.RefusedEnvoy, "c1", "db"), new(SymptomKind.OutdatedEnvoy, "c1", "db"),
-                new(SymptomKind.OutdatedEnvoy, "c1", "web")],
+            Symptoms = [new(SymptomKind.RefusedEnvoy, "c1", "db"), new(SymptomKind.OutdatedEnvoy, "c1", "web")],
         }), "critical mesh c1: an Envoy is refused: db.|warning mesh c1: old intentions: web."),
-        ["a hidden refused Envoy hides no other that is outdated"] = (Facts("s1", s_well with
-        {
-            Symptoms = [new(SymptomKind.RefusedEnvoy, "c1", "hidden"), new(SymptomKind.OutdatedEnvoy, "c1", "hidden"),
-                new(SymptomKind.OutdatedEnvoy, "c1", "hidden")],
-        }), "critical mesh c1: an Envoy is refused: hidden.|warning mesh c1: old intentions: hidden."),
         ["the token of a proxy ends"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.EndingProxyToken, "c1", "db")] }),
             "warning mesh c1: expires soon: db."),
         ["a listener is left closed"] = (Facts("s1", s_well with { Symptoms = [new(SymptomKind.ClosedListener, "c1", "db")] }),
@@ -115,8 +109,6 @@ public sealed class DiagnosisTests
             "warning members : 1 agent has failed"),
         ["a foreign server has joined"] = (Only("c2", static agent => agent with { IsServer = true, IsForeign = true }),
             "critical members c2: another cluster"),
-        ["the leader is of an older release"] = (Only("s1", agent => Silent(agent) with { Silence = "", IsOlder = true, Release = "old" }),
-            "warning versions s1: (new): old|warning versions s1: cannot be examined"),
         ["ACLs are off"] = (Only("c1 c2", static agent => agent with { HasAcls = false }), "warning acl c1 c2: off on 2 agents"),
         ["ACLs allow"] = (Facts("s1 s2", s_well with { AllowsByDefault = true }), "warning acl s1 s2: allow whatever"),
         ["a clock is ahead"] = (Facts("s1", s_well with { Now = s_now.AddSeconds(3) }), "warning clock s1: 3s ahead"),
@@ -149,8 +141,6 @@ public sealed class DiagnosisTests
         ["a pause nears the election timeout"] = (Facts("s2", s_well with { PauseMs = 300, ElectionTimeoutMs = 600 }),
             "warning memory s2: for 300 ms. A leader that is silent for the election timeout of 600 ms"),
         ["a client agent pauses"] = (Facts("c1", s_well with { PauseMs = 5000 }), ""),
-        ["a server of an older release tells no pause"] = (Reporting(report =>
-            ServerReport.Decode((report with { Standing = null }).Encode().AsSpan(..^6)) with { Standing = report.Standing }), ""),
         ["a certificate has a month"] = (Ending(CertificateUse.File, 31 * 24), ""),
         ["a certificate has weeks"] = (Ending(CertificateUse.File, 20 * 24), "warning certificates s1 s2: expires at 2027-01-21 00:00"),
         ["the CA has days"] = (Ending(CertificateUse.Authority, 48), "critical certificates s1 s2: The CA of tls.https expires"),

@@ -93,7 +93,7 @@ public class GeneratorTests
         """""));
 
     [Fact]
-    public void A_message_of_an_older_release_may_end_before_an_appended_field() => Assert.Equal("Item { A = 3, B =  }", Run(
+    public void A_message_may_end_before_an_appended_field() => Assert.Equal("Item { A = 3, B =  }", Run(
         "[Field(1)] int A, [Field(2, FieldStyle.Appended)] string B", """
         [Mapping] private static partial Item Decode(System.ReadOnlySpan<byte> bytes);
         public static string Run() => Decode([6]).ToString();

@@ -124,6 +124,36 @@ public class ReusedAddressTests
         Assert.Equal(members, restarted.Pool.UpCount);
     }
 
+    [Theory]
+    [InlineData("10.9.9.1", true)]
+    [InlineData("10.9.9.1", false)]
+    [InlineData("10.9.9.2", true)]
+    public void A_client_agent_that_restarts_at_once_under_another_name_returns(string address, bool remembers)
+    {
+        (VirtualMember shop, VirtualMember client) = Shop();
+        Member[] remembered = remembers ? [client.Pool.Find("shop")!] : [];
+        client.Kill();
+
+        VirtualMember renamed = Client("renamed", "c", address);
+        renamed.Do((pool, _, effects) => pool.Recall(remembered, effects));
+
+        Assert.True(_pool.RunUntil(() => shop.StatusOf("renamed") == MemberStatus.Alive, s_minute));
+        Assert.DoesNotContain(shop.Notes, static note => note.Kind == GossipNoteKind.Stranger);
+    }
+
+    [Fact]
+    public void A_client_agent_of_another_cluster_with_the_id_and_address_of_a_failed_one_stays_out()
+    {
+        (VirtualMember shop, VirtualMember client) = Shop();
+        client.Kill();
+        _pool.Run(s_minute);
+
+        JoinAndSettle(Client("clone", "c"), Server("bank", "b"));
+        _pool.Run(5 * s_minute);
+
+        Assert.Equal(["client", "shop"], NamesSeenBy(shop));
+    }
+
     [Fact]
     public void Packets_without_marks_are_answered()
     {

@@ -91,17 +91,6 @@ public sealed class MajorityRoomTests
     }
 
     [Fact]
-    public void An_older_release_is_asked_once_a_minute()
-    {
-        _room.Spend(0, nowMs: 0);
-        Answer(RoomReport.Unlimited, RoomReport.Unlimited);
-
-        _room.Spend(1000 * MiB, nowMs: 59_000);
-
-        Assert.Empty(_room.ToAsk);
-    }
-
-    [Fact]
     public void Question_and_report_survive_the_wire_and_fields_of_later_releases()
     {
         var question = new RoomQuestion(MemoryClaim.OfWork(7), Index: 9);

@@ -35,7 +35,7 @@ public sealed class CopyOfConsulTests : IAsyncLifetime
             _time.Advance(TimeSpan.FromMilliseconds(1));
             return _server.IsReadyLeader;
         }, "no leader");
-        await ApplyAsync(new SetFeatureLevel(FeatureLevel.Move).Encode());
+        await ApplyAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode());
     }
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();

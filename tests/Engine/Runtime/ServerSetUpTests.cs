@@ -21,6 +21,7 @@ public sealed class ServerSetUpTests : IAsyncLifetime
 
     private readonly ManualTime _time = new();
     private readonly CancellationTokenSource _end = new();
+    private readonly TaskCompletionSource _mayRun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServerRuntime _server = ServerRuntime.Start(
         s_options, new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()), TimeProvider.System,
         NullLogger.Instance);
@@ -43,7 +44,7 @@ public sealed class ServerSetUpTests : IAsyncLifetime
         StartDuty();
         ValueTask<StateRoot> read = _server.ReadAsync(consistency, CancellationToken.None);
 
-        await RaiseLevelAsync();
+        _mayRun.SetResult();
 
         Assert.NotNull((await read).Acl.FindSecret("root"));
     }
@@ -54,7 +55,7 @@ public sealed class ServerSetUpTests : IAsyncLifetime
         StartDuty();
         ValueTask<CommandResult> write = WriteAsync();
 
-        await RaiseLevelAsync();
+        _mayRun.SetResult();
 
         Assert.True((await write).Index > _server.Root.Acl.FindSecret("root")!.CreateIndex);
     }
@@ -66,7 +67,7 @@ public sealed class ServerSetUpTests : IAsyncLifetime
         StartDuty().Completed += changes.BeginWith;
         ValueTask<CommandResult> write = WriteAsync();
 
-        await RaiseLevelAsync();
+        _mayRun.SetResult();
         await write;
 
         // The list's own start loses the race against the write.
@@ -92,7 +93,7 @@ public sealed class ServerSetUpTests : IAsyncLifetime
     public async Task A_deleted_management_token_stays_away_under_the_same_leader()
     {
         StartDuty();
-        await RaiseLevelAsync();
+        _mayRun.SetResult();
         StateRoot root = await _server.ReadAsync(ReadConsistency.Default, CancellationToken.None);
 
         string[] deleted = [root.Acl.FindSecret("root")!.AccessorId];
@@ -110,11 +111,15 @@ public sealed class ServerSetUpTests : IAsyncLifetime
         var setUp = new ServerSetUp(_server, _time);
         setUp.Hold();
         var duty = new AclDuty(_server, static () => "root", _time, NullLogger.Instance) { Finished = setUp.AddStep() };
-        setUp.Exempt(() => _ = Task.WhenAll(duty.RunAsync(_end.Token), setUp.RunAsync(_end.Token)));
+        setUp.Exempt(() => _ = Task.WhenAll(RunLaterAsync(duty), setUp.RunAsync(_end.Token)));
         return setUp;
     }
 
-    private ValueTask<CommandResult> RaiseLevelAsync() => _server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Usual).Encode());
+    private async Task RunLaterAsync(AclDuty duty)
+    {
+        await _mayRun.Task.WaitAsync(_end.Token);
+        await duty.RunAsync(_end.Token);
+    }
 
     private ValueTask<CommandResult> WriteAsync() => _server.ProposeAsync(new SetKey("k"u8, 0, null, [1]).Encode(), CancellationToken.None);
 }

@@ -51,7 +51,7 @@ internal sealed class SimulatedUploads(int seed, UploadSabotage sabotage)
         cluster.BeginDurably();
         var sweepers = cluster.Servers.ToDictionary(static server => server, server => new IdleUploads(sabotage != UploadSabotage.SweptOutsideTheLog ? ProposeAsync
             : (command, _) => new(server.State.Product.Apply(command.Span.ToArray()) ? server.State.Product.Result : default)));
-        Task level = ProposeAsync(new SetFeatureLevel(FeatureLevel.Leases).Encode(), default).AsTask();
+        Task level = ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), default).AsTask();
         for (_nowMs = 1; _nowMs < SimulatedCluster.EndMs; _nowMs++)
         {
             cluster.Pass(_nowMs);

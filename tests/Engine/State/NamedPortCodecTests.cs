@@ -3,13 +3,13 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.State;
 
-/// <summary>Named ports keep the encoding that older agents, datacenters and peers read.</summary>
+/// <summary>Named ports are stored as a tagged address.</summary>
 public sealed class NamedPortCodecTests
 {
     private static readonly ServicePort[] s_ports = [new("b=,*", 8080, true), new("a", 9090, false)];
 
     [Fact]
-    public void An_older_release_reads_the_default_port_and_one_more_tagged_address() => Assert.Equal(
+    public void The_encoding_has_the_default_port_and_one_more_tagged_address() => Assert.Equal(
         Bytes(new ServiceRecord { Port = 8080, TaggedAddresses = Tagged("b%3D%2C%2A=8080*,a=9090") }),
         Bytes(new ServiceRecord { Ports = s_ports }));
 

@@ -14,7 +14,7 @@ public sealed class UploadTests
 {
     private StateHarness _state = new();
 
-    public UploadTests() => _state.Apply(new SetFeatureLevel(FeatureLevel.Leases).Encode());
+    public UploadTests() => _state.Apply(new SetFeatureLevel(FeatureLevel.Floor).Encode());
 
     [Fact]
     public void An_upload_continues_after_a_snapshot_and_becomes_the_value_without_a_copy()

@@ -211,7 +211,7 @@ public sealed class VirtualIpTests
         Register("n1", Proxy("web"));
         Register("n1", StateHarness.Service("out", port: 8443) with { Kind = ServiceKinds.TerminatingGateway });
         _state.Write("""{"Kind":"terminating-gateway","Name":"out","Services":[{"Name":"db"}]}""");
-        _state.Apply(new SetFeatureLevel(FeatureLevel.Consul2).Encode());
+        _state.Apply(new SetFeatureLevel(FeatureLevel.Floor).Encode());
 
         _state.Apply(new SetVirtualRanges(new(VirtualRange.Parse("100.64.0.0/10", false), VirtualRange.Parse("fd77::/64", true))).Encode());
 

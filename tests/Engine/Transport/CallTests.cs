@@ -83,7 +83,7 @@ public class CallTests
         foreach (Features features in new[] { Features.None, Features.Compression })
         {
             await using Stream raw = await pair.ConnectRawAsync();
-            await raw.WriteAsync(Wire.Opening(Wire.NewHello() with { Features = features }));
+            await raw.WriteAsync(Wire.Opening(Wire.NewHello() with { Features = Features.Required | features }));
             Assert.Equal(FrameType.Welcome, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
             await raw.WriteAsync(Wire.Frame(FrameType.Call, 2, 1, []));
             FrameHeader answer = (await Wire.ReadFrameAsync(raw))!.Value.Header;
@@ -291,7 +291,7 @@ public class CallTests
     [Fact]
     public async Task A_server_stops_reading_calls_while_its_answers_are_not_read()
     {
-        const int asked = 400;
+        const int asked = 1000;
         int unread = 0;
         int mostUnread = 0;
         var callee = new ScriptedCallee
@@ -301,7 +301,7 @@ public class CallTests
                 if (request.Length > 0)
                     return new(request);
                 mostUnread = Math.Max(mostUnread, Interlocked.Increment(ref unread));
-                return new(new byte[256 * 1024]);
+                return new(new byte[LongFrames.ShortBodyBytes]);
             },
         };
         await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Server = new RpcOptions { MaxQueuedCallBytes = 512 * 1024 } }, callee);
@@ -321,7 +321,7 @@ public class CallTests
             Interlocked.Decrement(ref unread);
         }
 
-        // 100 MB of answers exceed every network buffer.
+        // 64 MB of answers exceed every network buffer.
         Assert.InRange(mostUnread, 1, asked / 2);
     }
 

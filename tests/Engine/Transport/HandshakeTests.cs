@@ -8,10 +8,13 @@ namespace Praetor.Tests.Transport;
 
 public class HandshakeTests
 {
+    private const Features BeforePieces = Features.Compression | Features.Pulse | Features.Parts;
+
     /// <summary>An invalid hello, the drop reason and the text of the refusal.</summary>
     public static TheoryData<string, RpcDrop, string> Refusals => new()
     {
         { "version", RpcDrop.WrongVersion, "wrong protocol version: this server speaks 1, the caller 2" },
+        { "release", RpcDrop.WrongVersion, "agent \"old\" runs a release before 0.6.0: upgrade it to 0.6.0 first" },
         { "wanted datacenter", RpcDrop.WrongDatacenter, "wrong datacenter: this server is in \"dc1\", the caller wants \"dc2\"" },
         { "own datacenter", RpcDrop.WrongDatacenter, "wrong datacenter: this server is in \"dc1\", the caller in \"dc2\"" },
         { "wanted server", RpcDrop.WrongServer, "wrong server: this is \"id-1\", the caller wants \"id-7\"" },
@@ -25,6 +28,7 @@ public class HandshakeTests
     private static Hello HelloOf(string what) => what switch
     {
         "version" => Wire.NewHello() with { Version = 2 },
+        "release" => Wire.NewHello() with { NodeName = "old", Features = BeforePieces },
         "wanted datacenter" => Wire.NewHello() with { WantedDatacenter = "dc2" },
         "own datacenter" => Wire.NewHello(Lane.Messages) with { Datacenter = "dc2" },
         "wanted server" => Wire.NewHello() with { WantedServerId = "id-7" },
@@ -47,6 +51,22 @@ public class HandshakeTests
         Assert.Equal((FrameType.Refused, reason), (answer!.Value.Header.Type, Wire.Text(answer)));
         Assert.True(await Wire.IsClosedAsync(raw));
         Assert.Equal(1, pair.Server.Drops[drop]);
+    }
+
+    [Fact]
+    public async Task A_server_of_a_release_before_the_last_one_is_refused()
+    {
+        await using RpcPair pair = await RpcPair.StartAsync();
+        using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        listener.Start();
+        ServerAddress to = pair.To with { Address = $"{listener.LocalEndpoint}" };
+        Task call = pair.Client.CallAsync(to, ServerMethod.Propose, default, TimeSpan.FromMinutes(1), default).AsTask();
+        using System.Net.Sockets.TcpClient accepted = await listener.AcceptTcpClientAsync();
+
+        await accepted.GetStream().WriteAsync(Wire.Frame(FrameType.Welcome, 0, 0, new Welcome(BeforePieces, "x", "x").Encode()));
+
+        ServerCallException refused = await Assert.ThrowsAsync<ServerCallException>(() => call);
+        Assert.EndsWith("the server runs a release before 0.6.0: upgrade it to 0.6.0 first", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -204,15 +204,16 @@ public sealed class HeldBytesTests
         await raw.WriteAsync((byte[])[.. Enumerable.Range(1, calls).SelectMany(static id => Wire.Frame(FrameType.Call, (byte)ServerMethod.Http, (uint)id, []))]);
         await Wire.UntilAsync(() => pair.Server.Drops[RpcDrop.TooManyBytes] > 0);
 
+        var frames = new WholeFrames(raw);
         int errors = 0;
         for (int i = 0; i < calls; i++)
-            errors += (await Wire.ReadFrameAsync(raw))!.Value.Header.Type == FrameType.Error ? 1 : 0;
+            errors += await frames.NextAsync() == FrameType.Error ? 1 : 0;
         Assert.InRange(errors, 1, calls - 1);
         // The server counts bytes as unsent until its write has returned, which can be after they were read here.
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         do
             await raw.WriteAsync(Wire.Frame(FrameType.Call, (byte)ServerMethod.Http, 1, []), limit.Token);
-        while ((await Wire.ReadFrameAsync(raw))!.Value.Header.Type != FrameType.Answer);
+        while (await frames.NextAsync() != FrameType.Answer);
     }
 
     private static byte[] Random(int length)

@@ -109,7 +109,7 @@ public class HostileFrameTests
             byte[] preface = new byte[Hello.Preface.Length];
             await stream.ReadExactlyAsync(preface);
             await Wire.ReadFrameAsync(stream);
-            await stream.WriteAsync(Wire.Frame(FrameType.Welcome, 0, 0, new Welcome(Features.None, "x", "x").Encode()));
+            await stream.WriteAsync(Wire.Frame(FrameType.Welcome, 0, 0, new Welcome(Features.Required, "x", "x").Encode()));
             await Wire.ReadFrameAsync(stream);
             await stream.WriteAsync(answer);
             ServerCallException failed = await Assert.ThrowsAsync<ServerCallException>(() => call);

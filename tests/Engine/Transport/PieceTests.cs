@@ -5,25 +5,24 @@ using Praetor.Transport.Rpc;
 
 namespace Praetor.Tests.Transport;
 
-/// <summary>Long frames in pieces: who gets them, and the limits that hold for them.</summary>
+/// <summary>Long frames in pieces, and the limits that hold for them.</summary>
 public sealed class PieceTests
 {
-    public static TheoryData<Features, byte[], RpcDrop> Forbidden => new()
+    public static TheoryData<byte[], RpcDrop> Forbidden => new()
     {
-        { Features.None, Piece(Call(1)), RpcDrop.UnexpectedFrame },
-        { Features.Pieces, Piece(Piece(Call(1))), RpcDrop.UnexpectedFrame },
-        { Features.Pieces, Piece([.. Call(1), 0]), RpcDrop.MalformedFrame },
-        { Features.Pieces, Piece(new byte[FrameHeader.SizeBytes]), RpcDrop.MalformedFrame },
-        { Features.Pieces, Piece([0xff, 0xff, 0xff, 0x7f, 5, 0, 1, 0, 1, 0, 0, 0]), RpcDrop.FrameTooLong },
-        { Features.Pieces, Piece(Call(1_000_000, ServerMethod.ReadNode)[..100]), RpcDrop.FrameTooLong },
+        { Piece(Piece(Call(1))), RpcDrop.UnexpectedFrame },
+        { Piece([.. Call(1), 0]), RpcDrop.MalformedFrame },
+        { Piece(new byte[FrameHeader.SizeBytes]), RpcDrop.MalformedFrame },
+        { Piece([0xff, 0xff, 0xff, 0x7f, 5, 0, 1, 0, 1, 0, 0, 0]), RpcDrop.FrameTooLong },
+        { Piece(Call(1_000_000, ServerMethod.ReadNode)[..100]), RpcDrop.FrameTooLong },
     };
 
     [Theory]
     [MemberData(nameof(Forbidden))]
-    public async Task A_forbidden_piece_closes_its_connection_with_a_counted_reason(Features features, byte[] bytes, RpcDrop drop)
+    public async Task A_forbidden_piece_closes_its_connection_with_a_counted_reason(byte[] bytes, RpcDrop drop)
     {
         await using RpcPair pair = await RpcPair.StartAsync();
-        await using Stream raw = await OpenAsync(pair, features);
+        await using Stream raw = await OpenAsync(pair);
 
         await raw.WriteAsync(bytes);
 
@@ -31,24 +30,22 @@ public sealed class PieceTests
         Assert.Equal(1, pair.Server.Drops[drop]);
     }
 
-    [Theory]
-    [InlineData(Features.None, FrameType.Answer)]
-    [InlineData(Features.Pieces, FrameType.Piece)]
-    public async Task Only_a_caller_that_understands_pieces_gets_them(Features features, FrameType first)
+    [Fact]
+    public async Task A_long_answer_comes_in_pieces()
     {
         await using RpcPair pair = await RpcPair.StartAsync();
-        await using Stream raw = await OpenAsync(pair, features);
+        await using Stream raw = await OpenAsync(pair);
 
         await raw.WriteAsync(Call(100_000));
 
-        Assert.Equal(first, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
+        Assert.Equal(FrameType.Piece, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
     }
 
     [Fact]
     public async Task Pieces_count_for_the_budget_although_short_frames_pass_between_them()
     {
         await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Server = new RpcOptions { MaxHeldBytes = 150_000 } });
-        await using Stream raw = await OpenAsync(pair, Features.Pieces);
+        await using Stream raw = await OpenAsync(pair);
         byte[] between = Wire.Frame(FrameType.Cancel, 0, 9, []);
 
         await raw.WriteAsync((byte[])[.. Call(200_000)[..160_000].Chunk(40_000).SelectMany(bytes => between.Concat(Piece(bytes)))]);
@@ -62,7 +59,7 @@ public sealed class PieceTests
     {
         var time = new ManualTime();
         await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Time = time });
-        await using Stream raw = await OpenAsync(pair, Features.Pieces);
+        await using Stream raw = await OpenAsync(pair);
 
         await raw.WriteAsync((byte[])[.. Piece(Call(200_000)[..1000]), .. Call(1)]);
         await Wire.ReadFrameAsync(raw);
@@ -108,10 +105,10 @@ public sealed class PieceTests
 
     private static byte[] Piece(byte[] bytes) => Wire.Frame(FrameType.Piece, 0, 0, bytes);
 
-    private static async Task<Stream> OpenAsync(RpcPair pair, Features features)
+    private static async Task<Stream> OpenAsync(RpcPair pair)
     {
         Stream raw = await pair.ConnectRawAsync();
-        await raw.WriteAsync(Wire.Opening(Wire.NewHello() with { Features = features }));
+        await raw.WriteAsync(Wire.Opening(Wire.NewHello()));
         Assert.Equal(FrameType.Welcome, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
         return raw;
     }

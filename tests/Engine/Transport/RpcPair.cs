@@ -20,6 +20,8 @@ internal sealed record RpcPairOptions
 
     public NodeIdentity ClientIdentity { get; init; } = new("id-2", "n2", "dc1", IsServer: true);
 
+    public string ServerId { get; init; } = "id-1";
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }
 
@@ -33,7 +35,7 @@ internal sealed class RpcPair : IAsyncDisposable
         Server = server;
         Client = client;
         Callee = callee;
-        To = new ServerAddress("id-1", server.EndPoint.ToString());
+        To = new ServerAddress(options.ServerId, server.EndPoint.ToString());
     }
 
     public RpcServer Server { get; }
@@ -59,7 +61,7 @@ internal sealed class RpcPair : IAsyncDisposable
     }
 
     public static RpcServer NewServer(RpcPairOptions options, ScriptedCallee callee) =>
-        new(new NodeIdentity("id-1", "n1", "dc1", IsServer: true), callee, options.Server, options.ServerTls, options.Time, NullLogger.Instance);
+        new(new NodeIdentity(options.ServerId, "n1", "dc1", IsServer: true), callee, options.Server, options.ServerTls, options.Time, NullLogger.Instance);
 
     /// <summary>Calls with a timeout that no working test reaches.</summary>
     public async Task<byte[]> CallAsync(byte[] request, CancellationToken cancellation = default) =>

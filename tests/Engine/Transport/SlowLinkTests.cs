@@ -43,12 +43,10 @@ public sealed class SlowLinkTests
         Assert.True(answer.AsSpan().SequenceEqual(isRequest ? BitConverter.GetBytes(s_long.Length) : s_long));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_answer_that_still_arrives_outlasts_its_timeout(bool serverSendsPieces)
+    [Fact]
+    public async Task An_answer_that_still_arrives_outlasts_its_timeout()
     {
-        await using Way way = await Way.OpenAsync(holdsRequests: false, serverSendsPieces);
+        await using Way way = await Way.OpenAsync(holdsRequests: false);
         Task<byte[]> large = way.CallAsync([(byte)Wanted.LongAnswer]);
         await way.ReceiveUntilDueAsync();
 
@@ -56,22 +54,6 @@ public sealed class SlowLinkTests
         way.Link.Release();
 
         Assert.Equal(s_long.Length, (await large).Length);
-    }
-
-    [Fact]
-    public async Task A_call_behind_the_long_answer_of_an_older_server_outlasts_its_timeout()
-    {
-        await using Way way = await Way.OpenAsync(holdsRequests: false, serverSendsPieces: false);
-        Task large = way.CallAsync([(byte)Wanted.LongAnswer]);
-        await way.Link.PassAsync(Megabyte);
-        Task<byte[]> small = way.CallAsync([(byte)Wanted.Length]);
-        await way.ReceiveUntilDueAsync();
-
-        way.Time.Advance(s_stillness / 2);
-        way.Link.Release();
-
-        Assert.Equal(1, BitConverter.ToInt32(await small));
-        await large;
     }
 
     [Fact]
@@ -224,13 +206,13 @@ public sealed class SlowLinkTests
         private readonly RpcClient _client;
         private int _longAnswers;
 
-        private Way(bool holdsRequests, bool serverSendsPieces)
+        private Way(bool holdsRequests)
         {
             // A held link must not end the connection, however slow the machine is.
             var options = new RpcOptions { UnacknowledgedTimeout = s_stillness, MaxUnsentBytesPerAddress = 128 * Megabyte };
             options = options with { SilenceTick = s_timeout };
             var callee = new ScriptedCallee { OnCall = AnswerAsync, OnOpenCall = static (_, _) => default };
-            Server = RpcPair.NewServer(new() { Server = options with { UsePieces = serverSendsPieces }, Time = ServerTime }, callee);
+            Server = RpcPair.NewServer(new() { Server = options, Time = ServerTime }, callee);
             Server.Start(new IPEndPoint(IPAddress.Loopback, 0));
             Link = new HeldLink(Server.EndPoint, holdsRequests);
             _client = new RpcClient(new NodeIdentity("id-2", "n2", "dc1", IsServer: true), options, null, Time, NullLogger.Instance);
@@ -249,9 +231,9 @@ public sealed class SlowLinkTests
         private ServerAddress To => new("id-1", Link.Address);
 
         /// <summary>Connects, and then holds the link.</summary>
-        public static async Task<Way> OpenAsync(bool holdsRequests, bool serverSendsPieces = true)
+        public static async Task<Way> OpenAsync(bool holdsRequests)
         {
-            var way = new Way(holdsRequests, serverSendsPieces);
+            var way = new Way(holdsRequests);
             await way.CallAsync([(byte)Wanted.Length]);
             way.Link.Hold();
             return way;

@@ -106,7 +106,7 @@ public class StreamTests
         var callee = new ScriptedCallee { OnDuplex = static (_, _, cancellation) => Task.Delay(Timeout.Infinite, cancellation) };
         await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Time = time }, callee);
         await using Stream raw = await pair.ConnectRawAsync();
-        await raw.WriteAsync(Wire.Opening(Wire.NewHello(Lane.AgentStream) with { Features = Features.Pulse }));
+        await raw.WriteAsync(Wire.Opening(Wire.NewHello(Lane.AgentStream)));
         await Wire.ReadFrameAsync(raw);
         await raw.WriteAsync(Wire.Frame(FrameType.StreamOpen, (byte)ServerMethod.HttpStream, 0, []));
 
@@ -136,7 +136,7 @@ public class StreamTests
         Stream stream = accepted.GetStream();
         await stream.ReadExactlyAsync(new byte[Hello.Preface.Length]);
         await Wire.ReadFrameAsync(stream);
-        await stream.WriteAsync(Wire.Frame(FrameType.Welcome, 0, 0, new Welcome(Features.Pulse, "x", "x").Encode()));
+        await stream.WriteAsync(Wire.Frame(FrameType.Welcome, 0, 0, new Welcome(Features.Required, "x", "x").Encode()));
         await Wire.ReadFrameAsync(stream);
 
         await Wire.UntilAsync(() =>

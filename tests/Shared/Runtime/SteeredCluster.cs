@@ -23,10 +23,14 @@ internal sealed class SteeredCluster : IAsyncDisposable
 
     private readonly Clock[] _clocks = [new(), new(), new()];
     private readonly ServerRuntime[] _servers;
+    private readonly Func<CommandKind, int> _levelOf;
 
     /// <summary>Creates the servers. The function gives the admission of the server at a place, with its clock.</summary>
-    public SteeredCluster(Func<int, TimeProvider, WriteAdmission>? admissionOf = null) =>
+    public SteeredCluster(Func<int, TimeProvider, WriteAdmission>? admissionOf = null, Func<CommandKind, int>? levelOf = null)
+    {
+        _levelOf = levelOf ?? CommandTable.LevelOf;
         _servers = [.. s_ids.Select((id, place) => Start(id, place, admissionOf?.Invoke(place, _clocks[place])))];
+    }
 
     public MemoryNetwork Network { get; } = new();
 
@@ -106,6 +110,7 @@ internal sealed class SteeredCluster : IAsyncDisposable
             Raft = new RaftOptions(ElectionMs, LeaseMs: ElectionMs / 2, HeartbeatMs: 10, DiskStallMs: int.MaxValue),
             RpcHoldTime = TimeSpan.FromDays(10),
             Admission = admission,
+            LevelOf = _levelOf,
         };
         var server = ServerRuntime.Start(options, new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()), _clocks[place], NullLogger.Instance, Network.Of(id));
         Network.Join(id, server);

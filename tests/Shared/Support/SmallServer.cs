@@ -37,9 +37,6 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
     /// <summary>The memory in use, whatever the state is. Optional.</summary>
     public long? FixedUse { get; set; }
 
-    /// <summary>The share of the memory that a key, a node or a staged part takes.</summary>
-    public int PercentEach { get; set; } = 10;
-
     public long LimitBytes { get; set; } = 100 << 20;
 
     public long UsedBytes
@@ -49,7 +46,7 @@ internal sealed class SmallServer : IManagedHeap, IAsyncDisposable
             OnLook?.Invoke();
             // The server asks before its start has returned.
             StateRoot root = Runtime?.Root ?? StateRoot.Empty;
-            return FixedUse ?? (root.Kv.Count + root.Catalog.NodeCount + (root.Staged?.Next ?? 0)) * (LimitBytes * PercentEach / 100);
+            return FixedUse ?? (root.Kv.Count + root.Catalog.NodeCount + (root.Staged?.Next ?? 0)) * (LimitBytes / 10);
         }
     }
 

@@ -45,7 +45,7 @@ public sealed class TestAuthority : IDisposable
     /// <summary>Sets it up as a leader does.</summary>
     public async Task StartAsync()
     {
-        await _server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        await _server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         await ConfigureAsync(Encoding.UTF8.GetString(AuthoritySettings.FromFile(null)));
     }
 

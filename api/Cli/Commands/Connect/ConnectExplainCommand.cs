@@ -79,16 +79,11 @@ internal sealed class ConnectExplainCommand : ClientCommand
         Array.ForEach(_header.Get(call.Flags), header => query.With("header", header));
         ApiAnswer answer = await AskAsync(client, query, call.Io.Time, cancellation).ConfigureAwait(false);
         using JsonDocument json = answer.RequireJson("Error explaining the call");
-        if (headers.Length > 0 && json.RootElement.Field("Doubts").ValueKind != JsonValueKind.Array)
-            return call.Io.Fail("Error explaining the call: the leader is of a release without -header");
-        List<JsonElement> callers = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
-        List<JsonElement> proxies = [.. callers];
+        List<JsonElement> proxies = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
         var explained = new ExplainedCall(json.RootElement);
         IEnumerable<string> called = explained.Instances.Select(static each => each.Text("Gateway")).Prepend(destination);
         foreach (string service in called.Except([source, ""], StringComparer.OrdinalIgnoreCase))
             proxies.AddRange(await LiveProxyText.ReadAsync(client, service, cancellation).ConfigureAwait(false));
-        if (explained.Verdict.Length == 0)
-            new LiveObstacles(callers, proxies, explained).Add(source, destination);
         ProbeResult? probed = null;
         if (_probe.Get(call.Flags))
         {

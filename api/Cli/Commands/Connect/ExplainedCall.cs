@@ -15,7 +15,6 @@ internal sealed class ExplainedCall(JsonElement answer)
 
     public bool Arrives { get; set; } = answer.IsSet("Arrives");
 
-    /// <summary>Empty from a leader of an older release, as is <see cref="Summary"/>.</summary>
     public string Verdict { get; private set; } = answer.Text("Verdict");
 
     public string Summary { get; private set; } = answer.Text("Summary");
@@ -25,9 +24,6 @@ internal sealed class ExplainedCall(JsonElement answer)
     public List<string> Obstacles { get; } = [.. answer.Strings("Obstacles")];
 
     public List<JsonElement> Parts { get; } = [.. answer.Field("Parts").Elements()];
-
-    /// <summary>The targets of the parts that do not arrive after all.</summary>
-    public List<string> Closed { get; } = [];
 
     public IEnumerable<JsonElement> Instances => Parts.SelectMany(static part => part.Field("Instances").Elements());
 
@@ -80,12 +76,8 @@ internal sealed class ExplainedCall(JsonElement answer)
         "Summary" => CompactJson.Of(json => json.String(Summary)),
         "Doubts" => CompactJson.Of(json => json.StringList([.. Doubts.Distinct()])),
         "Obstacles" => CompactJson.Of(json => json.StringList([.. Obstacles.Distinct()])),
-        "Parts" => $"[{string.Join(',', Parts.Select(JsonOf))}]",
         _ => null,
     });
-
-    private string JsonOf(JsonElement part) =>
-        Replaced(part, name => name == "Arrives" && Closed.Contains(part.Text("Target")) ? "false" : null);
 
     private static string Replaced(JsonElement item, Func<string, string?> valueOf) =>
         $"{{{string.Join(',', item.Members().Select(each => $"\"{each.Name}\":{valueOf(each.Name) ?? each.Value.GetRawText()}"))}}}";

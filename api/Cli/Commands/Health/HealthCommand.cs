@@ -57,14 +57,6 @@ internal sealed class HealthCommand : ClientCommand
             ? [$"{(peer.Length > 0 ? $"peer:{peer}:" : "")}{kind}:{name}"]
             : [Troubled, Failing, Overview];
         ApiAnswer answer = await AskAsync(client, names, Client.IsStale(call.Flags), cancellation).ConfigureAwait(false);
-        bool lacksTroubled = Says(answer, $"Unknown topic: {Troubled}");
-        if (lacksTroubled || Says(answer, $"Unknown topic: {Overview}"))
-        {
-            // Servers of older releases know no causes, and the oldest only the topic of all services.
-            names = [lacksTroubled ? "services" : Troubled, Failing];
-            answer = await AskAsync(client, names, Client.IsStale(call.Flags), cancellation).ConfigureAwait(false);
-        }
-
         if (answer.Error is not null || TopicEvents.Read(answer.Body, names) is not { } topics)
             throw Failure($"Error reading health: {answer.Error ?? "the agent's answer is incomplete"}");
         List<TopicRow> rows = topics.RowsOf(names[0]);
@@ -131,8 +123,7 @@ internal sealed class HealthCommand : ClientCommand
     private static async Task<string> ReadAsync(ConsulClient client, List<ProxyTrouble> troubles, CancellationToken cancellation)
     {
         ApiAnswer answer = await client.GetAsync(new ApiQuery("/v1/internal/mesh/troubles"), cancellation).ConfigureAwait(false);
-        // The leader of an older release answers 404.
-        if (answer.IsNotFound || Says(answer, "Connect must be enabled"))
+        if (Says(answer, "Connect must be enabled"))
             return "";
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json is null)

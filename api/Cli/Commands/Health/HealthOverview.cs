@@ -134,7 +134,7 @@ internal static class HealthOverview
 
     private sealed record Entry(string Harm, Severity Severity, string Name, string Places, string Why, long Since, double Share)
     {
-        /// <summary>Its place among the services that are down. Servers of older releases give none.</summary>
+        /// <summary>Its place among the services that are down.</summary>
         public long Rank { get; init; } = long.MaxValue;
 
         public long Dependents { get; init; }

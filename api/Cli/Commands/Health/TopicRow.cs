@@ -3,7 +3,7 @@ using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli.Commands.Health;
 
-/// <summary>A row of the stream behind the web UI (ui 2.1). A column that an older server lacks counts as empty.</summary>
+/// <summary>A row of the stream behind the web UI (ui 2.1). A column that its topic lacks counts as empty.</summary>
 internal sealed class TopicRow(List<string> columns, JsonElement cells)
 {
     public JsonElement Field(string column) => columns.IndexOf(column) is >= 0 and int at ? cells[at] : default;

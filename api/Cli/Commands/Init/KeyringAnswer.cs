@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 
@@ -17,20 +16,16 @@ internal sealed record KeyringFailure(bool IsWan, string Datacenter, string Node
     public string Name => $"{Node}.{Datacenter}";
 }
 
-/// <summary>What a route of the keyring has answered (http-core 10.1). Pure.</summary>
+/// <summary>The response of <c>/v1/internal/keyring</c> (http-core 10.1). Pure.</summary>
 /// <param name="Pools">The pools that it lists.</param>
 /// <param name="Failures">The members that have failed.</param>
 /// <param name="Error">Why the request has failed as a whole; null if it has not.</param>
 internal sealed record KeyringAnswer(List<ListedKeyring> Pools, List<KeyringFailure> Failures, string? Error = null)
 {
-    private const string OfWan = "WAN error", OfLan = " (LAN) error";
-
-    public bool HasWan => Pools.Exists(static pool => pool.IsWan);
-
     public static KeyringAnswer Of(ApiAnswer answer)
     {
         if (answer.Error is { } error)
-            return FailuresIn(Encoding.UTF8.GetString(answer.Body)) is [_, ..] failures ? new([], failures) : new([], [], error);
+            return new([], [], error);
         var read = new KeyringAnswer([], []);
         if (answer.Body.Length == 0)
             return read;
@@ -54,28 +49,5 @@ internal sealed record KeyringAnswer(List<ListedKeyring> Pools, List<KeyringFail
     {
         int dot = member.LastIndexOf('.');
         return new(datacenter is null, datacenter ?? member[(dot + 1)..], datacenter is null && dot > 0 ? member[..dot] : member, reason);
-    }
-
-    /// <summary>Reads the text of Consul's route: a line for each pool that has failed, and after it one for each member.</summary>
-    private static List<KeyringFailure> FailuresIn(string text)
-    {
-        List<KeyringFailure> failures = [];
-        string? datacenter = null;
-        foreach (string line in text.Split("\n\t* ", StringSplitOptions.TrimEntries).Skip(1))
-        {
-            if (line.Split(": ", 2) is not [var name, var reason])
-                return [];
-            if (name != OfWan && !name.EndsWith(OfLan, StringComparison.Ordinal))
-            {
-                failures.Add(FailureOf(datacenter, name, reason));
-                continue;
-            }
-
-            datacenter = name == OfWan ? null : name[..^OfLan.Length];
-            if (!reason.EndsWith("nodes reported failure", StringComparison.Ordinal))
-                failures.Add(FailureOf(datacenter, KeyringFailure.All, reason));
-        }
-
-        return failures;
     }
 }

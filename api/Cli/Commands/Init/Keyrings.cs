@@ -9,15 +9,10 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// </summary>
 internal sealed class Keyrings(Change change)
 {
-    private const string OfConsul = "/v1/operator/keyring", OfParts = "/v1/internal/keyring";
+    private const string Route = "/v1/internal/keyring";
 
     /// <summary>The skipped members that have failed, as NODE.DC.</summary>
     private readonly HashSet<string> _unanswered = [];
-
-    /// <summary>True once a server has ignored the parameters, as 0.5.0 does. Then all are asked, and the skipped ones may fail.</summary>
-    private bool _asksAll;
-
-    private bool _hasCheckedSkips;
 
     /// <summary>Returns the key that most members of this datacenter send with; null if gossip is not encrypted.</summary>
     public async Task<string?> CurrentAsync()
@@ -50,25 +45,6 @@ internal sealed class Keyrings(Change change)
         (await RunAsync(HttpMethod.Get)).Failures.Exists(each => each.IsWan && each.Datacenter == datacenter
             && !change.Skipped.Contains(each.Name));
 
-    /// <summary>Refuses if a skipped datacenter would get the key, because it answers and the server cannot leave it out.</summary>
-    public async Task NeedSkipsAsync()
-    {
-        List<string> skipped = [.. change.Others.Missed.Except(change.Others.Silent)];
-        if (skipped.Count == 0 || _hasCheckedSkips)
-            return;
-        KeyringAnswer all = await RunAsync(HttpMethod.Get);
-        _hasCheckedSkips = _asksAll;
-        if (!_asksAll)
-            return;
-        if (all.Error is { } error)
-            throw new IOException(error);
-        if (await AnsweringAsync(skipped, all) is [var answering, ..])
-        {
-            throw new IOException($"{CliOutput.Plain(answering)} answers, and would get the new gossip key: servers of 0.5.0 cannot leave "
-                + "it out. Upgrade the servers here, or block that datacenter, or do not skip it.");
-        }
-    }
-
     /// <summary>Installs a key, and has all members send with it.</summary>
     public Task UseAsync(string key) => change.UntilAsync(() => TryUseAsync(key));
 
@@ -80,59 +56,14 @@ internal sealed class Keyrings(Change change)
         KeyringAnswer all = await RunAsync(HttpMethod.Get);
         if (await ComplaintAsync(all) is { } unlisted)
             return unlisted;
-        if (all.Pools.Count == 0)
-            return await RemoveUnlistedAsync(key);
         return OthersIn(all, key) is [_, ..] others ? await TryRemoveAsync(others) ?? "A keyring still has an old key." : null;
     });
 
     private static string[] OthersIn(KeyringAnswer answer, string key) =>
         [.. answer.Pools.SelectMany(static pool => pool.Keys).Except([key])];
 
-    /// <summary>Removes the old keys of this LAN pool everywhere. While a member fails, a server of 0.5.0 lists no other pool.</summary>
-    private async Task<string?> RemoveUnlistedAsync(string key)
-    {
-        KeyringAnswer own = await SendAsync(HttpMethod.Get, OfParts);
-        if (own.Error is { } error)
-            return error;
-        // This pool may lose a key before another does.
-        string listed = string.Join(' ', OthersIn(own, key));
-        string first = change.Journal.Command.Length > 0 ? change.Journal.Kept("old-gossip-keys", () => listed) : "";
-        if (await TryRemoveAsync($"{first} {listed}".Split(' ', StringSplitOptions.RemoveEmptyEntries).Distinct()) is { } left)
-            return left;
-        if (await change.Api.IsFederatedAsync())
-        {
-            Note("Servers of 0.5.0 list no other pool while a member is away. If another datacenter had a gossip key of its own, that "
-                + $"is still there. Look for one later, with {change.Io.ProgramName} keyring -list.");
-        }
-
-        return null;
-    }
-
-    private async Task<string?> TryUseAsync(string key)
-    {
-        KeyringAnswer installed = await RunAsync(HttpMethod.Post, key);
-        // An eviction cannot wait for an upgrade, and only tells.
-        if (_asksAll && installed.Error is null && change.Others.Silent.Any())
-        {
-            foreach (string datacenter in await AnsweringAsync(change.Others.Silent, installed))
-                Note($"The keyrings of {CliOutput.Plain(datacenter)} have the new gossip key: servers of 0.5.0 cannot leave them out.");
-        }
-
-        return await ComplaintAsync(installed) ?? await ComplaintAsync(await RunAsync(HttpMethod.Put, key));
-    }
-
-    /// <summary>Returns those of some datacenters that an operation on all pools has reached.</summary>
-    private async Task<List<string>> AnsweringAsync(IEnumerable<string> datacenters, KeyringAnswer all) =>
-    [
-        .. datacenters.Intersect(await change.Api.DatacentersAsync())
-            .Where(name => !all.Failures.Exists(each => each.Name == OtherDatacenters.AllOf(name))),
-    ];
-
-    private void Note(string text)
-    {
-        if (!change.Notes.Contains(text))
-            change.Notes.Add(text);
-    }
+    private async Task<string?> TryUseAsync(string key) =>
+        await ComplaintAsync(await RunAsync(HttpMethod.Post, key)) ?? await ComplaintAsync(await RunAsync(HttpMethod.Put, key));
 
     private async Task<string?> TryRemoveAsync(IEnumerable<string> keys)
     {
@@ -168,24 +99,11 @@ internal sealed class Keyrings(Change change)
             : $"The keyrings of these members have failed:{ChangeReport.Lines(failed)}\nFix them, or leave them out with -skip.";
     }
 
-    private async Task<KeyringAnswer> RunAsync(HttpMethod method, string? key = null)
-    {
-        if (!_asksAll)
-        {
-            KeyringAnswer answer = await SendAsync(method, TargetOf(isGlobal: true), key);
-            if (answer.HasWan || answer.Error is not null)
-                return answer;
-            _asksAll = true;
-        }
-
-        if (method == HttpMethod.Post)
-            await NeedSkipsAsync();
-        return await SendAsync(method, OfConsul, key);
-    }
+    private Task<KeyringAnswer> RunAsync(HttpMethod method, string? key = null) => SendAsync(method, TargetOf(isGlobal: true), key);
 
     private string TargetOf(bool isGlobal)
     {
-        ApiQuery query = new ApiQuery(OfParts).WithFlag("global", isGlobal);
+        ApiQuery query = new ApiQuery(Route).WithFlag("global", isGlobal);
         foreach (string name in change.Others.Missed.Select(OtherDatacenters.AllOf).Concat(_unanswered))
             query = query.With("skip", name);
         return query.ToString();

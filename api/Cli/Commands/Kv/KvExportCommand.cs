@@ -35,7 +35,8 @@ internal sealed class KvExportCommand : ClientCommand
         using var client = Connect(call);
         var at = _at.IsSet(call.Flags) ? _at.Get(call.Flags).ToString(CultureInfo.InvariantCulture) : null;
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
-        var query = new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithOptional("at", at);
+        var query = new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("recurse").WithOptional("at", at)
+            .WithFlag("partial", at is not null);
         var answer = await client.GetAsync(query.WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         using var json = answer.IsNotFound ? null : answer.RequireJson("Error querying Consul agent");
         if (json is { RootElement.ValueKind: not JsonValueKind.Array })

@@ -28,10 +28,7 @@ internal sealed class KvHistoryCommand() : ClientCommand(ClientFlagGroups.Server
         var prefix = KvCommands.WithoutLeadingSlash(call.Arguments is [var first, ..] ? first : "");
         var query = new ApiQuery(KvCommands.ReadPathOf(prefix)).WithFlag("deleted").WithFlag("stale", Client.IsStale(call.Flags));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
-        // An older server takes the request for the read of one key.
-        using var json = answer.Status is 400 or 404 ? null : answer.RequireJson("Error querying Consul agent");
-        if (json is null || !json.RootElement.Elements().All(static key => key.IsSet("Deleted")))
-            return io.Fail("Error! The server that answered cannot list deleted keys. That needs release 0.6.0 or newer.");
+        using var json = answer.RequireJson("Error querying Consul agent");
         await HiddenRows.Keys(prefix).NoteAsync(call, client, answer, cancellation).ConfigureAwait(false);
         JsonElement[][] deletes = [.. json.RootElement.Elements().GroupBy(static key => key.Number("ModifyIndex"))
             .OrderByDescending(static delete => delete.Key).Select(static delete => delete.ToArray())];

@@ -81,7 +81,7 @@ internal abstract class MoveCommand : ClientCommand
         {
             403 => $"{said}\nPass {(Method == HttpMethod.Get ? "a token with operator:read" : "a management token")}"
                 + " in -token or CONSUL_HTTP_TOKEN.",
-            404 => "the asked agent does not run Praetor, or a release without the move.\n"
+            404 => "the asked agent does not run Praetor.\n"
                 + "Install Praetor on that host, or ask another agent with -http-addr.",
             409 => $"{said}\nNothing has changed.",
             500 => said + outcome,

@@ -34,8 +34,7 @@ internal sealed class AutopilotStateCommand : OperatorCommand
         switch (_format.Get(call.Flags))
         {
             case "pretty":
-                var releases = await ReleasesAsync(client, json.RootElement, cancellation).ConfigureAwait(false);
-                call.Io.Out.Write(Pretty(json.RootElement, releases));
+                call.Io.Out.Write(Pretty(json.RootElement));
                 return ExitCode.Success;
             case "json":
                 call.Io.Out.WriteExactLine(Indented(json));
@@ -45,32 +44,7 @@ internal sealed class AutopilotStateCommand : OperatorCommand
         }
     }
 
-    /// <summary>
-    /// The releases by server id. A leader of release 0.1.0 does not report them, and an upgrade replaces the leader last. Then they come
-    /// from the members that the caller may see.
-    /// </summary>
-    private static async Task<Dictionary<string, string>> ReleasesAsync(
-        ConsulClient client, JsonElement state, CancellationToken cancellation)
-    {
-        var releases = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var server in state.Field("Servers").Members())
-            releases[server.Name] = server.Value.Text("PraetorVersion");
-        if (!releases.ContainsValue(""))
-            return releases;
-        var answer = await client.GetAsync(new ApiQuery("/v1/agent/members"), cancellation).ConfigureAwait(false);
-        using var members = answer.ReadJson(out _);
-        foreach (var member in members?.RootElement.Elements() ?? [])
-        {
-            var tags = new Dictionary<string, string>(StringComparer.Ordinal);
-            foreach (var tag in member.Field("Tags").Members())
-                tags[tag.Name] = tag.Value.AsText();
-            releases[tags.GetValueOrDefault("id", "")] = OwnMember.ReleaseOf(tags);
-        }
-
-        return releases;
-    }
-
-    private static string Pretty(JsonElement state, Dictionary<string, string> releases)
+    private static string Pretty(JsonElement state)
     {
         var text = new StringBuilder();
         void Line(string line) => text.Append(CliOutput.Plain(line)).Append('\n');
@@ -87,7 +61,7 @@ internal sealed class AutopilotStateCommand : OperatorCommand
             Line($"   {server.Name}");
             foreach ((string label, string field) in s_fields)
                 Line($"      {label,-17}{server.Value.Text(field)}");
-            Line($"      Praetor:         {(releases[server.Name] is { Length: > 0 } release ? release : "unknown")}");
+            Line($"      Praetor:         {(server.Value.Text("PraetorVersion") is { Length: > 0 } release ? release : "unknown")}");
             Line("      Meta");
             foreach (var meta in server.Value.Field("Meta").Members().OrderBy(static each => each.Name, StringComparer.Ordinal))
                 Line($"         {GoQuote.Quote(meta.Name)}: {GoQuote.Quote(meta.Value.AsText())}");

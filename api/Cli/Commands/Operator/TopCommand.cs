@@ -65,7 +65,7 @@ internal sealed class TopCommand : ClientCommand
     private static int ShowViews(CliCall call, JsonElement views)
     {
         if (views.ValueKind != JsonValueKind.Object)
-            return call.Io.Fail("This agent has no views: it is a server or of an older release, or views.max_bytes is 0");
+            return call.Io.Fail("This agent has no views: it is a server, or views.max_bytes is 0");
         string[] figures = [.. s_viewFields.Select(name => views.Field(name).AsText())];
         call.Io.Out.Write(ColumnTable.Format([["Views", "Bytes", "Hits", "Resets", "Lag(ms)"], figures]));
         return ExitCode.Success;

@@ -17,7 +17,7 @@ internal sealed class PinnedEnvoys(VisibleReports reports)
             return [];
         using var certificate = X509Certificate2.CreateFromPem(root.Certificate);
         string[] active = [root.SigningKeyId, CertificateForm.Hex(CertificateForm.KeyId(certificate))];
-        return pinned.FindAll(envoy => !envoy.Facts.MeshSigners!.Split(' ').Intersect(active).Any());
+        return pinned.FindAll(envoy => !envoy.Facts.MeshSigners.Split(' ').Intersect(active).Any());
     }
 
     /// <summary>Writes those that a caller may know. It counts the others, and those whose agent does not tell.</summary>
@@ -33,7 +33,6 @@ internal sealed class PinnedEnvoys(VisibleReports reports)
             json.Member("ID"u8, envoy.Id);
         });
         json.Member("Hidden"u8, pinned.Count - shown.Count);
-        json.Member("Unknown"u8, Envoys(static report => report is { IsOfEnvoy: true, Facts.MeshSigners: null }).Count);
         json.EndObject();
     }
 

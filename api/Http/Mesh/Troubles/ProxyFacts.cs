@@ -46,7 +46,7 @@ internal sealed class ProxyFacts
     {
         SortedList<string, object?> content = report.Read() ?? [];
         TokenRefusal = RefusalReport.In(content);
-        Intentions = (content.GetValueOrDefault(IntentionsMember) as List<object?>)?.OfType<string>().ToHashSet(StringComparer.Ordinal);
+        Intentions = [.. (content.GetValueOrDefault(IntentionsMember) as List<object?> ?? []).OfType<string>()];
         IsInAgent = content.GetValueOrDefault("InAgent") is true;
         Behind = GoTime.TryParse(TextOf(content, "BehindSince"), out DateTimeOffset since) ? $" (behind since {TimeOf(since)})" : "";
         if (report.IsOfEnvoy)
@@ -96,13 +96,13 @@ internal sealed class ProxyFacts
 
     public IReadOnlyList<ReportedUpstream> Upstreams => _upstreams;
 
-    /// <summary>The hashes of the intentions that it has in force. Null if its release sends none.</summary>
-    public HashSet<string>? Intentions { get; }
+    /// <summary>The hashes of the intentions that it has in force.</summary>
+    public HashSet<string> Intentions { get; }
 
     /// <summary>What its agent says about the refusal of its token; null for none.</summary>
     public RefusalReport? TokenRefusal { get; }
 
-    /// <summary>True also for an Envoy at an agent of an older release, which names the refusal only as a problem.</summary>
+    /// <summary>True also for an Envoy whose stream has ended. Its report names the refusal only as a problem.</summary>
     public bool TellsOfRefusal => TokenRefusal is not null || Refusal == TokenRefused;
 
     /// <summary>Says since when its plan is not current, as the end of a sentence; empty if it does not tell.</summary>
@@ -119,8 +119,8 @@ internal sealed class ProxyFacts
     /// <summary>What a running proxy has not taken; empty for nothing. It follows the name of the proxy.</summary>
     public string Lag { get; private set; } = "";
 
-    /// <summary>See <see cref="ProxyFeed.IEnvoyStream.MeshSigners"/>. Null if the agent has an older release.</summary>
-    public string? MeshSigners { get; private set; }
+    /// <summary>See <see cref="ProxyFeed.IEnvoyStream.MeshSigners"/>.</summary>
+    public string MeshSigners { get; private set; } = "";
 
     /// <summary>True if a listener is left closed, because something that it needs is broken or missing.</summary>
     public bool HasClosedListener { get; private set; }
@@ -157,7 +157,6 @@ internal sealed class ProxyFacts
     private void ReadSupply(bool lacksPlan)
     {
         HasOldWays = lacksPlan || Behind.Length > 0;
-        HasOldRules = lacksPlan && Intentions is null;
         Lag = HasOldWays ? Unsupplied : "";
         if (HasOldWays && !lacksPlan && TokenRefusal is null)
             _faults.Add(new(TroubleCause.Configuration, Lag, Harm.Risk) { Since = Behind });
@@ -171,7 +170,7 @@ internal sealed class ProxyFacts
         double Count(string state, string? type = null) => ListOf(content, "Counts").OfType<SortedList<string, object?>>()
             .Sum(each => type is null || TextOf(each, "Type") == type ? RateOf(each, state) : 0);
         IsConnected = content.GetValueOrDefault("Connected") is true;
-        MeshSigners = content.ContainsKey("MeshSigners") ? TextOf(content, "MeshSigners") : null;
+        MeshSigners = TextOf(content, "MeshSigners");
         if (Version.TryParse(TextOf(content, "Version"), out Version? version) && version < XdsNode.OldestEnvoy)
             Refusal = $"its version {version} is too old";
         else if (TokenRefusal is not null || problems.Exists(static each => each is { IsOfToken: true, Kind: ProblemKind.Plan }))
@@ -179,9 +178,8 @@ internal sealed class ProxyFacts
         else
             Refusal = TextOf(details, "EndCause").Length > 0 ? "its agent has ended its stream" : "";
         (bool hasRefused, bool lacksPlan) = (Count("Refused") > 0, problems.Exists(static each => each.Kind == ProblemKind.Plan));
-        // An agent of an older release does not tell what is kept.
         string kept = hasRefused ? TextOf(content, "KeepsOld") : "nothing";
-        HasOldRules = (lacksPlan && Intentions is null) || kept is not ("nothing" or "others");
+        HasOldRules = kept is not ("nothing" or "others");
         HasOldWays = lacksPlan || kept != "nothing" || Behind.Length > 0;
         AwaitsListeners = Count("Pending", "listeners") + Count("Pending", "routes") > 0;
         Lag = LagOf(hasRefused, problems);
@@ -223,7 +221,7 @@ internal sealed class ProxyFacts
     private static bool Closes(ProxyProblem problem) =>
         problem.Kind == ProblemKind.ClosedListener || (problem.Kind == ProblemKind.Plan && !IsOfSupply(problem));
 
-    /// <summary>The problem that comes with <see cref="TokenRefusal"/> is for older leaders.</summary>
+    /// <summary>The problem that comes with <see cref="TokenRefusal"/> only repeats it.</summary>
     private bool IsFault(ProxyProblem problem) =>
         problem.Kind != ProblemKind.NoView && (TokenRefusal is null || problem is not { Kind: ProblemKind.Plan, IsOfToken: true });
 

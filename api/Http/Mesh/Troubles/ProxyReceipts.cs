@@ -79,11 +79,11 @@ internal sealed class ProxyReceipts(VisibleReports reports, string datacenter, I
         if (life >= Life.Closed || refused is { IsClosed: true })
             return null;
         ProxyReport? report = reports.LastOf(proxy);
-        if (report is not null && Confirms(report, service, isRefused: life == Life.Refused))
+        if (report is not null && Confirms(report, service))
             return null;
-        // The agent of this release follows for a refused proxy or closes it, and says so at its next look.
+        // The agent follows for a refused proxy or closes it, and says so at its next look.
         if (refused is not null)
-            return LagOf(refused) with { IsPending = report is { Facts.Intentions: not null } && MayBeProtected(report) };
+            return LagOf(refused) with { IsPending = report is not null && MayBeProtected(report) };
         if (report is null)
         {
             string why = life == Life.Refused ? "its token is deleted or has expired" : "it sends no report";
@@ -96,15 +96,14 @@ internal sealed class ProxyReceipts(VisibleReports reports, string datacenter, I
     private bool MayBeProtected(ProxyReport report) =>
         reports.IsRecent(report) && report.Facts.TokenRefusal is not { Protection: Core.Mesh.Supply.Protection.None };
 
-    private bool Confirms(ProxyReport report, string service, bool isRefused)
+    private bool Confirms(ProxyReport report, string service)
     {
         ProxyFacts facts = report.Facts;
         // Of an Envoy without a stream, only an agent that watches over it knows what it has.
         bool isCurrent = reports.IsRunning(report) || (facts.TokenRefusal is not null && reports.IsRecent(report));
         if (!isCurrent || facts.HasOldRules || facts.AwaitsListeners)
             return false;
-        // A release that sends no hashes is believed while nothing keeps it from following.
-        return facts.Intentions is { } has ? Array.Exists(HashesOf(service), has.Contains) : !isRefused;
+        return Array.Exists(HashesOf(service), facts.Intentions.Contains);
     }
 
     /// <summary>The second is that at an agent whose proxies deny by default.</summary>

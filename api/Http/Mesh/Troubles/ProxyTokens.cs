@@ -94,7 +94,7 @@ internal sealed class ProxyTokens(VisibleReports reports, ProxyLives lives, Mome
         return new(report, assumed, SymptomKind.RefusedEnvoy) { IsTimeExact = false };
     }
 
-    /// <summary>Only the leader sees that the token is gone: the agent is of an older release, or has not told it yet.</summary>
+    /// <summary>Only the leader sees that the token is gone: the agent has not told it yet.</summary>
     private RefusedProxy? OfLostToken(ServiceRecord proxy, ProxyReport? report, ProxySender sender)
     {
         // A pod gives up its old token after each login, and its next report has the new one.

@@ -66,7 +66,7 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
             WritePeers(json, root);
         if (hasFigures)
         {
-            // The page asks operator/doctor only then: servers of an older release lack it.
+            // The page asks operator/doctor only then, because browsers log each refused request.
             json.Member("doctor"u8, true);
             json.Member("term"u8, status.Term);
             json.Member("commit"u8, status.CommitIndex);

@@ -137,7 +137,7 @@ internal sealed class OverviewWriter(StateRoot root, MeshCalls mesh, RecentChang
             WriteRank(json, RankOf(each), each.Peer.Length > 0 ? [] : down.Callers[each.Service.Name]);
         });
 
-        // Pages of older releases would not understand a service without instances, so these have a list of their own.
+        // Services without instances have a list of their own.
         json.Name("gone"u8);
         json.ObjectList(down.Gone.Take(MaxDown), name =>
         {

@@ -47,7 +47,7 @@ tls:
 
 {{/*
 The kubelet puts the secrets and the names of the pod into this JSON, and the entry point writes it to a volume in memory.
-Settings that 0.4.0 does not know belong here, too: its pods read the ConfigMap until they are replaced.
+A setting that the last release does not know belongs here, too: its pods read the ConfigMap until they are replaced.
 */}}
 {{- define "praetor.secretConfig" }}
   {{- $root := first . }}

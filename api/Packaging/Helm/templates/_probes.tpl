@@ -1,15 +1,11 @@
-{{/* A sidecar of 0.5.0 knows neither the pod's address nor names of probes. */}}
-{{- define "praetor.isOldImage" }}{{ if regexMatch "^v?0\\.5\\." .Values.image.tag }}true{{ end }}{{ end }}
-
 {{/*
 The kubelet can neither pass a transparent sidecar, nor reach a program on 127.0.0.1. So its probes go to the sidecar, which runs each by a
 name such as app.readiness. A probe stays as it is if it has a host, or names a port that its container lacks: neither leads into the pod.
 */}}
 {{- define "praetor.probeVariables" -}}
-{{- $isOld := include "praetor.isOldImage" . -}}
 - name: containers
   expression: >-
-    {{ if $isOld }}!variables.isTransparent ? [] : {{ end }}[]
+    []
     {{- range list "containers" "initContainers" }}
     + object.spec.?{{ . }}.orValue([]).transformList(i, container, {"at": dyn("/spec/{{ . }}/" + string(i)), "is": dyn(container)})
     {{- end }}
@@ -45,10 +41,6 @@ name such as app.readiness. A probe stays as it is if it has a host, or names a 
 - name: probes
   expression: >-
     variables.localProbes.map(probe, {"at": probe.of.at, "action": probe.of.action,
-    {{- if $isOld }}
-    "name": probe.target, "flag": dyn(probe.target + probe.headers)})
-    {{- else }}
     "name": probe.of.name, "flag": dyn(probe.of.name + "," + string(probe.of.seconds) + "s=" + probe.target + probe.headers
     + "\nUser-Agent: kube-probe/{{ .Capabilities.KubeVersion.Major }}.{{ .Capabilities.KubeVersion.Minor }}")})
-    {{- end }}
 {{- end }}

@@ -21,9 +21,6 @@ kubernetes:
   config_entries: {{ .Release.Namespace }}/{{ .Release.Name }}-entries
   sync:
     mesh: true
-    {{- with .Values.mesh.routing }}
-    mesh_routing: {{ . }}
-    {{- end }}
   {{- end }}
 {{- end }}
 

@@ -7,7 +7,7 @@ restartPolicy: Always
 command: [praetor, connect, proxy, -pod=$(POD_NAME), -login-bearer-token-file=/praetor/token]
 # The kubelet expands $(NAME) in arguments, and not in probes. $$ prevents that.
 args: >-
-  ={{ if not (include "praetor.isOldImage" .) }}["-pod-addr=$(POD_IP)"] + {{ end }}
+  =["-pod-addr=$(POD_IP)"] +
   variables.probes.map(probe, "-probe=" + probe.flag.replace("$", "$$"))
 env:
   - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

@@ -23,7 +23,7 @@ token.onChange(() => { answers = new Map(); });
 /** @type {AbortSignal | undefined} */
 let following;
 
-/** The stream tells where the token has the right and the release has the route. Browsers log each refused request as an error. */
+/** The stream tells where the token has the right. Browsers log each refused request as an error. */
 const examined = () => shownDatacenters().filter((/** @type {string} */ dc) => topicIn(dc, 'cluster').value?.doctor);
 
 /** @param {Place} place */
@@ -34,7 +34,7 @@ function refresh({ redraw }) {
     if (document.hidden || display.isPaused || connection(dc).state !== 'live' || asked - (kept.get(dc)?.asked ?? 0) < period) continue;
     kept.set(dc, { ...kept.get(dc), asked });
     get(`operator/doctor?dc=${encodeURIComponent(dc)}`)
-      .catch(failure => [403, 404].includes(failure.status) ? {} : { error: failure.message })
+      .catch(failure => failure.status === 403 ? {} : { error: failure.message })
       .then(answer => { kept.set(dc, { ...answer, asked }); redraw(); });
   }
 }

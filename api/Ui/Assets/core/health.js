@@ -3,7 +3,7 @@ import { facts, get, token } from './api.js';
 import { isTroubled } from './banners.js';
 import { number, someOf } from './format.js';
 import { html } from './html.js';
-import { connection, display, hasTopic, shownDatacenters } from './store.js';
+import { connection, display, shownDatacenters } from './store.js';
 import { sortAnew } from './table.js';
 
 /**
@@ -35,9 +35,8 @@ async function follow({ signal, redraw }) {
   for (let turn = 0; !signal.aborted; turn++) {
     for (const dc of shownDatacenters()) {
       if (display.isPaused || document.hidden && turn % hiddenPeriods || connection(dc).state === 'reconnecting') continue;
-      // The leader of an older release answers 404.
       const answer = await get(`internal/mesh/troubles?dc=${encodeURIComponent(dc)}`, { signal })
-        .catch(failure => failure.status === 404 || /Connect must be enabled/.test(failure.message) ? {} : { error: failure.message });
+        .catch(failure => /Connect must be enabled/.test(failure.message) ? {} : { error: failure.message });
       if (signal.aborted) return;
       // A proxy that does not run is known from its checks, which are shown anyway.
       answer.Troubles &&= answer.Troubles.filter((/** @type {Trouble} */ each) => each.Cause !== 'proxy' || each.Callers?.length);
@@ -79,9 +78,6 @@ export function unread() {
   }).filter(Boolean);
   return texts.length ? texts.map(text => html`<p class="dim">${text}</p>`) : '';
 }
-
-/** The topic with the services that have trouble. Servers of an older release know only that of all services. */
-export const troubledTopic = () => hasTopic('troubled') ? 'troubled' : 'services';
 
 /** @param {Trouble} trouble */
 export const statusOfTrouble = trouble => trouble.Harm === 'risk' ? 'warning' : 'critical';

@@ -1,6 +1,5 @@
 // What the overview ranks: the services and nodes that do not pass, and the causes that the servers have found (ui 4.1).
-import { isDown, lostShare, nothingRegistered, troubledTopic, withReports } from './health.js';
-import { hasTopic } from './store.js';
+import { isDown, lostShare, nothingRegistered, withReports } from './health.js';
 
 /**
  * @typedef {import('./health.js').Row} Row
@@ -10,9 +9,6 @@ import { hasTopic } from './store.js';
  * @typedef {{ dc: string, isNode: boolean, harm: string, status: string, count: number }} Tally How many there are of one kind.
  * @typedef {{ listed: Row[], causes: Cause[], moreCauses: number, lacksMemory: boolean, tallies: Tally[] }} Outage
  */
-
-/** The topics behind the overview. Servers of an older release know no causes, and send all that fails. */
-export const outageTopics = () => hasTopic('overview') ? ['overview'] : ['failing', troubledTopic()];
 
 /** @param {Row} row */
 const harmOf = row => row.critical ? isDown(row) ? 'down' : 'partly' : row.trouble ? 'mesh' : row.warning ? 'warning' : 'maintenance';
@@ -45,7 +41,7 @@ const asGone = row =>
   ({ ...row, unique: `gone ${row.dc}/${row.name}`, isGone: true, status: 'critical', harm: 'down', why: nothingRegistered });
 
 /**
- * The servers rank what is down, unless they run an older release.
+ * The servers rank only what is down.
  * @param {Row} row
  */
 const rankOf = row => row.rank || Number.MAX_SAFE_INTEGER;
@@ -63,12 +59,11 @@ export function outageOf(place) {
   const overviews = place.topic('overview').rows.map((/** @type {Row} */ row) => ({ ...row.overview, dc: row.dc }));
   /** @type {(name: string) => any[]} */
   const allOf = name => overviews.flatMap(({ dc, [name]: rows = [] }) => rows.map((/** @type {Row} */ row) => ({ ...row, dc })));
-  const [services, checks] = !hasTopic('overview') ? [place.topic(troubledTopic()).rows, place.topic('failing').rows]
-    : [allOf('services').map(row => ({ ...row, unique: `${row.dc}/${row.peer && `${row.peer}/`}${row.name}` })), allOf('nodes')];
+  const services = allOf('services').map(row => ({ ...row, unique: `${row.dc}/${row.peer && `${row.peer}/`}${row.name}` }));
   /** @type {Row[]} */
   const troubled = withReports(place, services, true).filter(row => row.kind !== 'connect-proxy' && row.status !== 'passing')
     .map(row => ({ ...row, harm: harmOf(row) }));
-  const listed = [...[...troubled, ...allOf('gone').map(asGone)].sort(byHarm), ...nodesOf(checks).sort(byHarm)];
+  const listed = [...[...troubled, ...allOf('gone').map(asGone)].sort(byHarm), ...nodesOf(allOf('nodes')).sort(byHarm)];
   const more = overviews.flatMap(each => [...unlisted(each.dc, false, each.moreServices), ...unlisted(each.dc, true, each.moreNodes)]);
   // A service that is known only from a report may be among the unlisted ones, and must not count twice.
   const counted = listed.filter(row =>

@@ -22,7 +22,7 @@ const topics = new Map();
 const changed = new Set();
 let wanted = [];
 let frame = 0;
-let onChange = () => {}, onRefusal = () => {};
+let onChange = () => {};
 let port;
 
 /** What is known of a topic in one datacenter. Its rows are objects named by its columns. */
@@ -31,18 +31,7 @@ export const topicIn = (dc, name) => topics.get(`${dc}/${name}`) ?? { rows: [], 
 /** The same with the rows of all datacenters that the page shows. */
 export const topic = name => datacenter.isAll ? { ...topicIn(datacenter.name, name), rows: datacenter.known.flatMap(dc => topicIn(dc, name).rows) } : topicIn(datacenter.name, name);
 
-/** Servers of an older release refuse a whole stream for one topic that they lack. The page then asks without it. */
-const refused = new Set();
-
-/** False once a server of a shown datacenter has said that it does not know a topic. */
-export const hasTopic = name => shownDatacenters().every(dc => !refused.has(`${dc}/${name}`));
-
 function receive({ data }) {
-  const [, lacking] = /Unknown topic: ([\w-]+)/.exec(data.state && data.error) ?? [];
-  if (lacking && !refused.has(`${data.dc}/${lacking}`)) {
-    refused.add(`${data.dc}/${lacking}`);
-    return onRefusal();
-  }
   if (data.token !== undefined) return token.use(data.token, settings.keepsToken);
   if (data.state && connections.has(data.dc)) connections.set(data.dc, data);
   if (data.state === 'denied' && data.dc === facts.datacenter && token.secret && /ACL not found/.test(data.error)) token.onUnknown();
@@ -113,10 +102,9 @@ export function need(names) {
 /** A tab without a token takes that of the other tabs; only signing out takes it from them. */
 const tell = message => port.postMessage({ ...message, url: root.href, ...token.secret ? { token: token.secret } : {} });
 
-/** Opens the connection. Calls `listener` once per frame at most, and `subscribe` when the page must choose other topics. */
-export function open(listener, subscribe) {
+/** Opens the connection. Calls `listener` once per frame at most. */
+export function open(listener) {
   onChange = listener;
-  onRefusal = subscribe;
   if (workerPort) {
     port = workerPort;
     port.onmessage = receive;

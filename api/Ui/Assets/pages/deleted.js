@@ -15,8 +15,6 @@ import { inTransactions } from './folder.js';
  */
 
 const step = 500;
-const isDeletion = (/** @type {{ Deleted?: boolean }} */ row) => row.Deleted;
-
 /**
  * The last deletion of each key with a prefix, page by page.
  * @param {string} prefix @param {string} query @param {AbortSignal} [signal]
@@ -25,9 +23,7 @@ const isDeletion = (/** @type {{ Deleted?: boolean }} */ row) => row.Deleted;
 async function* pagesOf(prefix, query, signal) {
   for (let after = '', more = true; more;) {
     const path = `kv/${inPath(prefix)}?deleted&limit=${step}&after=${encodeURIComponent(after)}&${query}`;
-    // An older server takes this for the read of one key.
-    const page = await read(path, { signal }).catch(failure => { if (![400, 404].includes(failure.status)) throw failure; });
-    if (!page?.value.every(isDeletion)) throw new Error('The server that answered is too old to list deleted keys.');
+    const page = await read(path, { signal });
     const last = page.value[step - 1]?.Key;
     // A name that is no UTF-8 arrives changed, and can lead to the same page again.
     more = !!last && last !== after;

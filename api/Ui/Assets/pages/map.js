@@ -1,14 +1,13 @@
 // Which services call which, and where does that fail?
-import { datacenter, get } from '../core/api.js';
+import { get } from '../core/api.js';
 import { count, number } from '../core/format.js';
-import { isPartlyDown, okOf, troubledTopic, withReports } from '../core/health.js';
+import { isPartlyDown, okOf, withReports } from '../core/health.js';
 import { html, keyed } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { box } from '../core/layout.js';
 import { graphOf, mapOf, otherEnd } from '../core/mesh.js';
 import { empty, firstOf, hiddenRows, Reading, shown } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
-import { hasTopic } from '../core/store.js';
 
 /**
  * @typedef {import('../core/health.js').Place & { query: URLSearchParams, topic: (name: string) => any }} Place
@@ -116,7 +115,7 @@ function picture(place, graph) {
 
 /** @param {Place} place */
 function content(place) {
-  const troubled = place.topic(troubledTopic());
+  const troubled = place.topic('troubled');
   return shown(place.topic('calls'), 'calls', (/** @type {any} */ { rows }) => shown(troubled, 'services', () => {
     const graph = graphOf(rows, withReports(place, troubled.rows, true), !traffic.failure && traffic.value || []);
     return graph.services.size ? picture(place, graph)
@@ -131,7 +130,7 @@ function find(event) {
 }
 
 export const page = {
-  topics: () => hasTopic('calls') ? ['calls', troubledTopic()] : [],
+  topics: () => ['calls', 'troubled'],
   title: () => ({ name: 'Map' }),
   /** @param {Place} place */
   enter: ({ signal, redraw }) => {
@@ -142,7 +141,7 @@ export const page = {
   view: place => html`<div class="title"><h1>Map</h1><span class="gap"></span>
       <form class="title" @submit=${find}><input name="around" type="search" aria-label="Start at a service"
         placeholder="Start at a service" .value=${place.query.get('around') ?? ''}></form></div>
-    ${hasTopic('calls') ? content(place) : empty(`The servers of ${datacenter.name} run an older release, which has no map.`)}
-    ${hasTopic('calls') && traffic.failure && html`<p class="dim">The traffic is not known: ${traffic.failure.message}</p>`}
+    ${content(place)}
+    ${traffic.failure && html`<p class="dim">The traffic is not known: ${traffic.failure.message}</p>`}
     ${hiddenRows('service')}`,
 };

@@ -24,7 +24,7 @@ const roundTrip = row => row.dc === facts.datacenter && !row.peer ? distances?.v
 
 /** Praetor's own version of each member. The catalog knows only that of the API, and gossip only this datacenter. */
 const readReleases = async signal =>
-  new Map((await get('agent/members', { signal })).map(each => [each.Name, each.Tags.praetor ?? '0.1.0']));
+  new Map((await get('agent/members', { signal })).map(each => [each.Name, each.Tags.praetor]));
 
 function addRelease(row) {
   row.api ??= row.version && `API ${row.version}`;

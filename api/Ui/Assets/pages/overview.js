@@ -6,17 +6,15 @@ import { count, number } from '../core/format.js';
 import { unread } from '../core/health.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { outageOf, outageTopics, sumOf } from '../core/outage.js';
+import { outageOf, sumOf } from '../core/outage.js';
 import { ago, plainTable, shown, toNode, worst } from '../core/parts.js';
 import { link, linkIn, linkWith } from '../core/router.js';
-import { connection, hasTopic, topicIn } from '../core/store.js';
+import { connection, topicIn } from '../core/store.js';
 import { changeLine, kindChips } from './changes.js';
 import { harmsCard } from './harms.js';
 
 /** How many are red in the lists. */
 const failing = tallies => sumOf(tallies, each => rank(each.status) <= rank('critical'));
-
-const changesTopic = () => hasTopic('folded-changes') ? 'folded-changes' : 'changes';
 
 const servers = cluster => html`<section class="card"><h2>Servers</h2>
   <p>${cluster.leader ? `${cluster.leader} leads.` : html`<b class="bad">There is no leader.</b>`}
@@ -54,13 +52,13 @@ const allWell = (cluster, found) => facts.aclsEnabled && !cluster?.seesAll
   : html`<p class="banner ok">${status('passing')} ${found.length ? 'All checks pass.' : 'Everything passes.'}</p>`;
 
 const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2>
-  <span class="gap"></span>${kindChips('')}</div>${shown(topic(changesTopic()), 'changes', ({ rows }) => rows.length
+  <span class="gap"></span>${kindChips('')}</div>${shown(topic('folded-changes'), 'changes', ({ rows }) => rows.length
   ? html`<ul class="list changes">${rows.toSorted((a, b) => b.id - a.id).slice(0, 30)
     .map(change => changeLine(change, Number(query.get('near'))))}</ul><p><a href=${link('changes')}>More</a></p>`
   : html`<p class="dim">No change is known.</p>`)}</section>`;
 
 export const page = {
-  topics: () => [...outageTopics(), ...datacenter.isAll ? [] : [changesTopic()]],
+  topics: () => ['overview', ...datacenter.isAll ? [] : ['folded-changes']],
   title: (_, place) => {
     const found = outageOf(place).tallies;
     return { name: '', bad: failing(found), status: worst(found.map(each => each.status)) };
@@ -69,11 +67,10 @@ export const page = {
     const { topic, query } = place;
     const cluster = topic('cluster').value, outage = outageOf(place), all = outage.tallies, found = findings(place);
     const nodes = failing(all.filter(each => each.isNode)), services = failing(all) - nodes;
-    const [first, second = first] = outageTopics();
     return html`<h1 class="hidden">Overview</h1>
-      ${shown(topic(first), 'failing checks', () => shown(topic(second), 'services', () => all.length
+      ${shown(topic('overview'), 'failing checks', () => all.length
         ? html`${harmsCard(outage, found.some(isCritical))}${unread()}`
-        : unread() || allWell(cluster, found)))}
+        : unread() || allWell(cluster, found))}
       ${findingsCard(found)}
       ${datacenter.isAll ? html`<section class="card"><h2>Datacenters</h2>${plainTable(['', 'Datacenter', 'Health', 'Leader', 'Servers', 'Services', 'Nodes', 'Keys'], datacenter.known.map(dc => summary(dc, all)))}</section>`
         : cluster ? html`${peers(cluster)}<div class="pair">${servers(cluster)}${totals(cluster, { services, nodes })}</div>${recent({ topic, query })}` : ''}`;

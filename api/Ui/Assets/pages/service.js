@@ -4,7 +4,7 @@ import { line } from '../core/chart.js';
 import { withLocalChecks } from '../core/checks.js';
 import { copyButton } from '../core/dialog.js';
 import { count, someOf } from '../core/format.js';
-import { ofInstances, reported, statusOfTrouble, textOfTrouble, troubledTopic } from '../core/health.js';
+import { ofInstances, reported, statusOfTrouble, textOfTrouble } from '../core/health.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { ofService } from '../core/metrics.js';
@@ -138,8 +138,7 @@ function topology(place) {
   const traffic = repeated(place, 'traffic', read(`internal/mesh/traffic/${name}`)), { failure } = traffic;
   return repeated(place, 'topology', read(`internal/ui/service-topology/${name}?kind=`)).view('callers', found => html`
     ${picture(place, found, !failure && traffic.value || [], readings.get('metrics')?.value)}
-    ${failure && html`<p class="dim">The traffic of built-in proxies is not known: ${
-      failure.status === 404 ? 'the leader runs an older release.' : failure.message}</p>`}
+    ${failure && html`<p class="dim">The traffic of built-in proxies is not known: ${failure.message}</p>`}
     ${facts.metricsProvider ? html`<section class="card"><h2>The last minutes</h2>${history(place, found.Protocol)}</section>`
     : html`<p class="dim">Built-in proxies report their last seconds.
       For history and latencies, set <code>ui_config.metrics_provider</code>.</p>`}`);
@@ -184,7 +183,7 @@ const statusOfAll = (place, rows) => worst([...rows.map(statusOf), ...troublesOf
 const banner = trouble => html`<p class=${statusOfTrouble(trouble) === 'critical' ? 'banner bad' : 'banner'}>${textOfTrouble(trouble)}</p>`;
 
 export const page = {
-  topics: place => [topicOf('service', place.values), ...place.tab === 'topology' ? [troubledTopic()] : []],
+  topics: place => [topicOf('service', place.values), ...place.tab === 'topology' ? ['troubled'] : []],
   enter: () => { readings = new Map(); lastRows = []; },
   title: (_, place) => {
     const rows = place.topic(topicOf('service', place.values)).rows ?? [];

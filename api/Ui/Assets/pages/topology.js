@@ -2,7 +2,7 @@
 import { datacenter } from '../core/api.js';
 import { filter } from '../core/filter.js';
 import { count, number } from '../core/format.js';
-import { okOf, troubledTopic, withReports } from '../core/health.js';
+import { okOf, withReports } from '../core/health.js';
 import { html } from '../core/html.js';
 import { status } from '../core/icons.js';
 import { filterIfLong, firstOf, role, toService } from '../core/parts.js';
@@ -38,7 +38,7 @@ const rate = traffic => !traffic ? '' : !traffic.CallsPerSecond ? html`<p>${traf
  * @param {{ callers?: Record<string, Stat[]>, called?: Record<string, Stat[]> }} [metrics]
  */
 export function picture(place, found, reports, metrics) {
-  const { name } = place.values, rows = withReports(place, place.topic(troubledTopic()).rows, true);
+  const { name } = place.values, rows = withReports(place, place.topic('troubled').rows, true);
   const troubled = new Map(rows.map(row => [row.unique, row]));
   /** @param {string} service */
   const rowOf = service => troubled.get(`${datacenter.name}/${service}`);

@@ -35,9 +35,6 @@ public abstract class ConfigEntry(EntryKind kind)
     /// <summary>Its overrides and extensions for Envoy.</summary>
     public virtual IEnumerable<ProxyPatch> Patches => [];
 
-    /// <summary>The feature level of its newest field, or 0. An older server would leave that field out of the plans.</summary>
-    public virtual int Level => 0;
-
     /// <summary>All its changes of headers.</summary>
     internal virtual IEnumerable<HeaderChanges?> ChangedHeaders => [];
 

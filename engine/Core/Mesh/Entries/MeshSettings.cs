@@ -19,9 +19,6 @@ public sealed partial class MeshSettings() : ConfigEntry(Description), IDocument
         IsNameless = true,
     };
 
-    /// <inheritdoc/>
-    public override int Level => HasCurves ? FeatureLevel.Consul2 : 0;
-
     /// <summary>True if it chooses the curves of TLS in either direction.</summary>
     internal bool HasCurves => (Tls?.Incoming?.Curves ?? Tls?.Outgoing?.Curves) is not null;
 

@@ -152,9 +152,6 @@ public sealed partial class PassiveHealthCheck : IDocument
     /// <summary>The number of consecutive errors that is in force; 0 for the default.</summary>
     public long ErrorsInARow => Consecutive5xx > 0 ? Consecutive5xx : MaxFailures;
 
-    /// <summary>True if it has a field that needs <see cref="State.FeatureLevel.Consul2"/>.</summary>
-    internal bool IsOfConsul2 => (Consecutive5xx | GatewayFailures | EnforcingGatewayFailures) != 0;
-
     /// <summary>Takes each setting that <paramref name="own"/> lacks from <paramref name="defaults"/>.</summary>
     internal static PassiveHealthCheck? Merge(PassiveHealthCheck? own, PassiveHealthCheck? defaults)
     {

@@ -19,13 +19,6 @@ public sealed partial class ServiceDefaults() : ConfigEntry(Description), IDocum
     };
 
     /// <inheritdoc/>
-    public override int Level =>
-        MaxRequestHeadersKb != 0 || (UpstreamConfig?.Overrides ?? []).Append(UpstreamConfig?.Defaults)
-            .Any(static upstream => upstream?.PassiveHealthCheck?.IsOfConsul2 == true) ? FeatureLevel.Consul2
-        : RateLimits is not null ? FeatureLevel.Leases
-        : 0;
-
-    /// <inheritdoc/>
     public override IEnumerable<ProxyPatch> Patches =>
     [
         .. UpstreamConfig?.Defaults?.Patches("upstream defaults: ") ?? [],

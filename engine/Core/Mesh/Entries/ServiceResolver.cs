@@ -17,9 +17,6 @@ public sealed partial class ServiceResolver() : ConfigEntry(Description), IDocum
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ServiceResolver> Description = new("service-resolver", EntryRights.Service, Fields);
 
-    /// <inheritdoc/>
-    public override int Level => RequestTimeoutNs < 0 ? FeatureLevel.Consul2 : 0;
-
     /// <summary>
     /// How long a caller's proxy waits for a connection to an instance, including the TLS handshake. It cannot be negative.
     /// </summary>

@@ -127,7 +127,7 @@ public static class IntentionEdits
     /// </summary>
     private static IntentionEdit? Alone(StateRoot root, ServiceIntentions? stored, string name, IntentionSource? source)
     {
-        if (root.FeatureLevel < SetIntention.Level || stored?.Sources is not SourceList { Count: > 1 } list)
+        if (stored?.Sources is not SourceList { Count: > 1 } list)
             return null;
         byte[] text = [];
         if (source is not null)

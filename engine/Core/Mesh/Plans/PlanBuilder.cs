@@ -214,7 +214,6 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
         listener.Address == Localhost && Envoy is not null ? listener with { Address = Hosts.Loopback4 }
         : listener.Address.Length > 0 ? listener
         : !IsDualStack ? listener with { Address = listener.IsInbound ? Hosts.Any4 : Hosts.Loopback4 }
-        // Proxies of older releases know only the first address. With it they are reached, and their programs keep 127.0.0.1.
         : listener.IsInbound ? listener with { Address = Hosts.Any6, SecondAddress = Hosts.Any4 }
         : listener with { Address = Hosts.Loopback4, SecondAddress = Hosts.Loopback6 };
 

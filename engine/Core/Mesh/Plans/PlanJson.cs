@@ -95,7 +95,6 @@ public static partial class PlanJson
         json.MemberIfNotEmpty("SocketMode"u8, listener.SocketMode);
         json.MemberIfTrue("Transparent"u8, listener.IsTransparent);
         json.MemberIfNotZero("MaxConnections"u8, listener.MaxConnections);
-        // Proxies of older releases skip these. They would wait without a limit for clients that are silent at first.
         json.Items<PlanEntrance>("SharedEntrances"u8, [.. listener.Entrances.Where(listener.SharesPort)], WriteMembers);
         json.Items<PlanEntrance>("Entrances"u8, [.. listener.Entrances.Where(entrance => !listener.SharesPort(entrance))], WriteMembers);
     }

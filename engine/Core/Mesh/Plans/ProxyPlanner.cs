@@ -104,7 +104,7 @@ public static class ProxyPlanner
             builder.AddProblem("ECDHCurves of the mesh entry need Envoy: the built-in proxy uses the curves of the system's TLS library");
         var pools = new GatewayPools(builder, proxy, config);
         ProxyPlan plan = builder.Build(proxy with { Proxy = central.Proxy }, service, identity);
-        // The listeners are left out here, and not by the proxy, so that proxies of older releases close them, too.
+        // The listeners are left out here, so that every kind of proxy closes them.
         return plan with
         {
             Listeners = isClosed ? [] : plan.Listeners,

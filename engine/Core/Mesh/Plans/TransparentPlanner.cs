@@ -42,7 +42,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
             if (explicitly.Contains(address.Service))
                 return;
             _entrances.Add(builder.Peers.EntranceTo(upstream, service, central.CallsTo(upstream)) with { Addresses = Own(address) });
-            builder.Envoy?.AddRedirected(address.Address, $"{name.Service}?peer={name.Peer}", hasRules: false);
+            builder.Envoy?.AddRedirected(address.Address, $"{name.Service}?peer={name.Peer}");
         });
         AddDestinations(callable);
         if (builder.Mesh?.TransparentProxy?.MeshDestinationsOnly != true)
@@ -64,7 +64,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         string[] all = [.. Own(address), .. address.Manual.Union(tagged.Where(each => MayBeClaimed(each, address.Ranges)))];
         var plans = new ChainPlans(builder, chain, service, settings.Known.Limits, settings.Known.PassiveHealthCheck);
         _entrances.Add(plans.Entrance() with { Addresses = all });
-        builder.Envoy?.AddRedirected(address.Address, address.Service, hasRules: !chain.IsDefault);
+        builder.Envoy?.AddRedirected(address.Address, address.Service);
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
             AddDirect(target);
     }

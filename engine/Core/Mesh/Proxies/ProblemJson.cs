@@ -33,7 +33,7 @@ public static class ProblemJson
         for (int i = 0; i < texts.Count; i++)
         {
             if (texts[i] is string text)
-                yield return Typed(text, kinds.ElementAtOrDefault(i) as SortedList<string, object?>) ?? OfOlderRelease(text);
+                yield return Typed(text, kinds.ElementAtOrDefault(i) as SortedList<string, object?>) ?? new(text);
         }
     }
 
@@ -45,28 +45,7 @@ public static class ProblemJson
         owner.Remove(Kinds);
     }
 
-    /// <summary>Finds the kind in the words of a release that sends none.</summary>
-    public static ProxyProblem OfOlderRelease(string text)
-    {
-        string head = text.Split(": ", 2)[0];
-        (ProblemKind kind, string subject) = (text.Split('"', 5), head.Split(' ', 2)) switch
-        {
-            (["calls to ", string service, _, ..], _) => (ProblemKind.Calls, service),
-            (["no sidecar of ", string service, ..], _) => (ProblemKind.NamedPort, service),
-            (["the port ", _, " of ", string service, ..], _) => (ProblemKind.NamedPort, service),
-            (_, ["listener", _]) when head.EndsWith(" stays closed", StringComparison.Ordinal) => (ProblemKind.ClosedListener, ""),
-            (_, ["listener", string name]) => (ProblemKind.Bind, name),
-            (_, ["protocol", _]) => (ProblemKind.Protocol, ""),
-            _ when head is "plan" or "all listeners stay closed" => (ProblemKind.Plan, ""),
-            _ when head.Split('/')[0] is "leaf" or "inline-certificate" or "file-system-certificate" or "sds" or ServiceKinds.MeshGateway =>
-                (ProblemKind.Certificate, head),
-            _ => (ProblemKind.Configuration, ""),
-        };
-        bool isOfToken = RequestFailure.OfWire(text).IsOfToken || text.Contains("lacks permission", StringComparison.Ordinal);
-        return new(text, kind, subject) { IsOfToken = isOfToken };
-    }
-
-    /// <summary>An older leader hides texts from readers, but not this. So it points into the text, instead of naming a service.</summary>
+    /// <summary>Returns the kind of a problem. Its subject is a place in the text, if the text has it.</summary>
     private static object KindOf(ProxyProblem problem)
     {
         int start = problem.Text.IndexOf(problem.Subject, StringComparison.Ordinal);

@@ -32,10 +32,7 @@ public enum ProblemKind
     /// <summary>The plan is right, but has no view, so that each change costs a server more. No call is harmed.</summary>
     NoView,
 
-    /// <summary>The same because of an older server. It is only logged, since an older leader would take it for a fault.</summary>
-    OlderServer,
-
-    /// <summary>Nothing is left out, as for an extension that has nothing to do. It is only logged, for the same reason.</summary>
+    /// <summary>Nothing is left out, as for an extension that has nothing to do. It is only logged.</summary>
     Remark,
 
     /// <summary>An override, a required extension or a resource cannot be made, and the user has to mend it.</summary>
@@ -55,7 +52,7 @@ public sealed record ProxyProblem(string Text, ProblemKind Kind = ProblemKind.Co
     public bool IsOfToken { get; init; }
 
     /// <summary>False if the leader must not get it.</summary>
-    public bool IsReported => Kind is not (ProblemKind.OlderServer or ProblemKind.Remark);
+    public bool IsReported => Kind != ProblemKind.Remark;
 
     /// <summary>The problem that all calls to a service fail.</summary>
     public static ProxyProblem OfCalls(string service, string reason) =>

@@ -9,8 +9,6 @@ public sealed partial record BootstrapAcl([Field(1)] AclToken Token, [Field(2)] 
 {
     public static CommandKind Kind => CommandKind.AclBootstrap;
 
-    public static int Level => FeatureLevel.AccessControl;
-
     [Mapping]
     public partial void Write(FieldWriter to);
 

@@ -2,24 +2,24 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Acl;
 
-/// <summary>Access control in snapshots. Without access control there are no such records, so older releases can read these archives.</summary>
+/// <summary>Access control in snapshots. Without access control there are no such records.</summary>
 internal sealed class AclSnapshot : ISnapshotTable
 {
     public string Name => "acl";
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.AclToken, static (ref from, state) => state.Acl.Restore(AclToken.Read(ref from)), "ACLToken", FeatureLevel.AccessControl),
-        new(SnapshotTag.AclPolicy, static (ref from, state) => state.Acl.Restore(AclPolicyRecord.Read(ref from)), "ACLPolicy", FeatureLevel.AccessControl),
-        new(SnapshotTag.AclRole, static (ref from, state) => state.Acl.Restore(AclRole.Read(ref from)), "ACLRole", FeatureLevel.AccessControl),
-        new(SnapshotTag.AuthMethod, static (ref from, state) => state.Acl.Restore(AuthMethod.Read(ref from)), "ACLAuthMethod", FeatureLevel.AccessControl),
-        new(SnapshotTag.BindingRule, static (ref from, state) => state.Acl.Restore(BindingRule.Read(ref from)), "ACLBindingRule", FeatureLevel.AccessControl),
+        new(SnapshotTag.AclToken, static (ref from, state) => state.Acl.Restore(AclToken.Read(ref from)), "ACLToken"),
+        new(SnapshotTag.AclPolicy, static (ref from, state) => state.Acl.Restore(AclPolicyRecord.Read(ref from)), "ACLPolicy"),
+        new(SnapshotTag.AclRole, static (ref from, state) => state.Acl.Restore(AclRole.Read(ref from)), "ACLRole"),
+        new(SnapshotTag.AuthMethod, static (ref from, state) => state.Acl.Restore(AuthMethod.Read(ref from)), "ACLAuthMethod"),
+        new(SnapshotTag.BindingRule, static (ref from, state) => state.Acl.Restore(BindingRule.Read(ref from)), "ACLBindingRule"),
         new(SnapshotTag.NamedAclToken, static (ref from, state) => state.Acl.Restore(AclToken.Read(ref from)),
-            "ACLToken", FeatureLevel.Consul2),
+            "ACLToken"),
         new(SnapshotTag.NamingAuthMethod, static (ref from, state) => state.Acl.Restore(AuthMethod.Read(ref from)),
-            "ACLAuthMethod", FeatureLevel.Consul2),
+            "ACLAuthMethod"),
         new(SnapshotTag.AclIndexes, static (ref from, state) =>
-            state.Acl.RestoreIndexes(from.Index(), from.Index(), from.Index(), from.Index(), from.Index(), from.Index()), Level: FeatureLevel.AccessControl),
+            state.Acl.RestoreIndexes(from.Index(), from.Index(), from.Index(), from.Index(), from.Index(), from.Index())),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -26,7 +26,6 @@ public sealed partial record AclToken : AclGrants, IAclRecord<AclToken>
     /// An optional name for people to read. An update without it keeps the current name. The token of a login gets it from the
     /// <c>TokenNameFormat</c> of its auth method.
     /// </summary>
-    /// <remarks>It needs <see cref="FeatureLevel.Consul2"/>.</remarks>
     [Field(1, Since = 2)] public string Name { get; init; } = "";
 
     /// <summary>

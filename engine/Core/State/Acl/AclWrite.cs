@@ -20,8 +20,6 @@ public enum AclWrite : byte
 /// <typeparam name="TSelf">The command.</typeparam>
 public interface IAclCommand<TSelf> : IClientCommand<TSelf> where TSelf : class, IAclCommand<TSelf>
 {
-    static int ICommand<TSelf>.Level => FeatureLevel.AccessControl;
-
     AclRight? IClientCommand<TSelf>.MissingRight(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Acl, AclLevel.Write));
 }
 

@@ -40,7 +40,7 @@ public sealed partial record AuthMethod : IAclRecord<AuthMethod>
     /// A template for the <c>Name</c> of a login's token, to which <c>-</c> and a random number are appended. It may contain
     /// <c>${auth_method_type}</c>, <c>${auth_method_name}</c> and the variables of binding rules.
     /// </summary>
-    /// <remarks>See <see cref="TokenNames"/>. It needs <see cref="FeatureLevel.Consul2"/>.</remarks>
+    /// <remarks>See <see cref="TokenNames"/>.</remarks>
     [Field(1, Since = 2)] public string TokenNameFormat { get; init; } = "";
 
     /// <summary>

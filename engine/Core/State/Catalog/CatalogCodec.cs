@@ -26,13 +26,6 @@ public static partial class CatalogCodec
     public static ServiceRecord ReadService(ref FieldReader reader, bool withIndexes) =>
         PortCodec.Unpacked(ReadPacked(ref reader, withIndexes));
 
-    /// <summary>Returns the feature level that an encoded service with indexes needs.</summary>
-    internal static int LevelOfService(ReadOnlySpan<byte> encoded)
-    {
-        var reader = new FieldReader(encoded);
-        return PortCodec.MayBeIn(encoded) ? ReadService(ref reader, withIndexes: true).NeededLevel() : 0;
-    }
-
     /// <summary>Writes a check.</summary>
     [Mapping]
     public static partial void Write(FieldWriter writer, CheckRecord check, bool withIndexes);

@@ -117,8 +117,6 @@ public sealed record SetVirtualRanges(VirtualRanges Ranges) : ICommand<SetVirtua
 {
     public static CommandKind Kind => CommandKind.VirtualRangesSet;
 
-    public static int Level => FeatureLevel.Consul2;
-
     public void Write(FieldWriter to) => Ranges.Write(to);
 
     public static SetVirtualRanges Read(ref FieldReader from) => new(VirtualRanges.Read(ref from));

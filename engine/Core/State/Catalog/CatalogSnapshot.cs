@@ -18,7 +18,7 @@ internal sealed class CatalogSnapshot : ISnapshotTable
         new(SnapshotTag.CatalogIndexes, static (ref from, state) => state.Catalog.RestoreIndexes(ReadIndexes(ref from))),
         new(SnapshotTag.VirtualIp, static (ref from, state) => state.Catalog.VirtualIps.Restore(VirtualIp.Read(ref from)), "ServiceVirtualIP"),
         new(SnapshotTag.FreeVirtualIps, RestoreFreeVirtualIps, "FreeVirtualIP"),
-        new(SnapshotTag.VirtualRanges, RestoreVirtualRanges, Level: FeatureLevel.Consul2),
+        new(SnapshotTag.VirtualRanges, RestoreVirtualRanges),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

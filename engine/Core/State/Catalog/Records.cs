@@ -258,13 +258,10 @@ public sealed record ServiceRecord
         : ConnectNative ? Name
         : null;
 
-    /// <summary>True if it has named ports or calls one. To store it needs <see cref="FeatureLevel.Consul2"/>.</summary>
+    /// <summary>True if it has named ports or calls one.</summary>
     public bool UsesNamedPorts => Ports is not null || Proxy is { LocalServicePorts: not null } or { NamesUpstreamPorts: true };
 
-    /// <summary>Returns the feature level that all servers must support before it is stored; 0 if it needs none.</summary>
-    public int NeededLevel() => UsesNamedPorts ? FeatureLevel.Consul2 : 0;
-
-    /// <summary>Adds the ports to a stored service, which has its default port in <see cref="Port"/> for older releases.</summary>
+    /// <summary>Adds the ports to a stored service, whose <see cref="Port"/> holds the default port.</summary>
     public ServiceRecord WithPorts(ServicePort[]? ports) =>
         ports is null ? this : this with { Ports = ports, Port = Port == ServicePort.DefaultOf(ports) ? 0 : Port };
 

@@ -16,8 +16,6 @@ public sealed record SetEntry(EntryRecord Record, long CheckedAt) : IClientComma
 {
     public static CommandKind Kind => CommandKind.ConfigEntrySet;
 
-    public static int Level => FeatureLevel.Mesh;
-
     public static CommandTimers Timers => new("config_entry.apply", "fsm.config_entry", "upsert");
 
     public void Write(FieldWriter to)
@@ -50,8 +48,6 @@ public sealed partial record DeleteEntry([Field(2)] string EntryKind, [Field(3)]
     : IClientCommand<DeleteEntry>
 {
     public static CommandKind Kind => CommandKind.ConfigEntryDelete;
-
-    public static int Level => FeatureLevel.Mesh;
 
     public static CommandTimers Timers => new("config_entry.apply", "fsm.config_entry", "delete");
 
@@ -87,8 +83,6 @@ public sealed partial record SetIntention(
     : IClientCommand<SetIntention>
 {
     public static CommandKind Kind => CommandKind.IntentionSet;
-
-    public static int Level => FeatureLevel.SingleIntentions;
 
     public static CommandTimers Timers => SetEntry.Timers;
 

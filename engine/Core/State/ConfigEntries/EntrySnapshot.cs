@@ -4,24 +4,16 @@ using Praetor.Core.Mvcc;
 
 namespace Praetor.Core.State.ConfigEntries;
 
-/// <summary>Config entries in snapshots. Without entries there are no such records, so older releases can read these archives.</summary>
+/// <summary>Config entries in snapshots. Without entries there are no such records.</summary>
 internal sealed class EntrySnapshot : ISnapshotTable
 {
     public string Name => "config-entries";
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.ConfigEntry, Restore, "ConfigEntry", FeatureLevel.Mesh),
-        new(SnapshotTag.ConfigEntriesIndex, static (ref from, state) => state.ConfigEntries.RestoreIndex(from.Text(), from.Index()), Level: FeatureLevel.Mesh),
+        new(SnapshotTag.ConfigEntry, Restore, "ConfigEntry"),
+        new(SnapshotTag.ConfigEntriesIndex, static (ref from, state) => state.ConfigEntries.RestoreIndex(from.Text(), from.Index())),
     ];
-
-    /// <summary>The feature level that an entry needs. Intentions need no other than all entries, and can be long to read.</summary>
-    public static int LevelOf(ReadOnlySpan<byte> fields)
-    {
-        var from = new FieldReader(fields);
-        var record = EntryRecord.Read(ref from);
-        return Math.Max(FeatureLevel.Mesh, record.Kind == ServiceIntentions.Description.Name ? 0 : record.Entry?.Level ?? 0);
-    }
 
     private static void Restore(ref FieldReader from, StateBatch state)
     {

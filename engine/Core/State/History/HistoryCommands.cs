@@ -9,8 +9,6 @@ public sealed record LimitHistory(long MaxBytes) : ICommand<LimitHistory>
 {
     public static CommandKind Kind => CommandKind.HistoryLimit;
 
-    public static int Level => FeatureLevel.History;
-
     public void Write(FieldWriter to) => to.Int(MaxBytes);
 
     public static LimitHistory Read(ref FieldReader from) => new(from.Int());
@@ -36,8 +34,6 @@ public readonly ref struct PurgeKeys(ReadOnlySpan<byte> key, bool isPrefix) : IC
     internal bool IsPrefix => isPrefix;
 
     public static CommandKind Kind => CommandKind.KvPurge;
-
-    public static int Level => FeatureLevel.History;
 
     public static CommandTimers Timers => new("kvs.apply", "fsm.kvs", "purge");
 

@@ -10,9 +10,9 @@ internal sealed class HistorySnapshot : ISnapshotTable
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.HistoryLimit, RestoreLimit, Level: FeatureLevel.History),
-        new(SnapshotTag.PastValue, RestoreValue, "KVSHistory", FeatureLevel.History),
-        new(SnapshotTag.PastStatus, RestoreStatus, "CheckHistory", FeatureLevel.History),
+        new(SnapshotTag.HistoryLimit, RestoreLimit),
+        new(SnapshotTag.PastValue, RestoreValue, "KVSHistory"),
+        new(SnapshotTag.PastStatus, RestoreStatus, "CheckHistory"),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -36,8 +36,6 @@ public readonly ref struct FencedWrite(Fence fence, ReadOnlySpan<byte> command =
 
     public static CommandKind Kind => CommandKind.Fenced;
 
-    public static int Level => FeatureLevel.Leases;
-
     public void Write(FieldWriter to)
     {
         to.Bytes(fence.Key);

@@ -320,7 +320,7 @@ internal sealed class KvBatch(StateBatch state)
         if (!state.History.IsOn || _isPurging)
             return entry.Version;
         // Such a value would drive all other keys out of the history. Its older versions go too, because a gap would look like a deletion.
-        if (entry.IsLarge && entry.ValueLength > state.History.MaxValueBytes && state.Root.FeatureLevel >= FeatureLevel.Leases)
+        if (entry.IsLarge && entry.ValueLength > state.History.MaxValueBytes && state.Root.FeatureLevel >= FeatureLevel.LargeValues)
         {
             state.History.Forget(HistoryKey.OfKey(key), isPrefix: false);
             return entry.Version;

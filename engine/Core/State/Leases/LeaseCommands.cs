@@ -14,8 +14,6 @@ public readonly ref struct SetLeasedKey(int ttlMs, SetKey write) : IClientComman
 
     public static CommandKind Kind => CommandKind.KvSetLeased;
 
-    public static int Level => FeatureLevel.Leases;
-
     public static CommandTimers Timers => SetKey.Timers;
 
     public void Write(FieldWriter to)
@@ -35,8 +33,6 @@ public readonly ref struct SetLeasedKey(int ttlMs, SetKey write) : IClientComman
 public sealed record RegisterLeased(int TtlMs, RegisterRequest Request) : IClientCommand<RegisterLeased>
 {
     public static CommandKind Kind => CommandKind.CatalogRegisterLeased;
-
-    public static int Level => FeatureLevel.Leases;
 
     public static CommandTimers Timers => RegisterRequest.Timers;
 
@@ -64,8 +60,6 @@ public sealed record RegisterLeased(int TtlMs, RegisterRequest Request) : IClien
 public sealed record ExpireLeases(string Restore, int Limit, Lease[] Due) : ICommand<ExpireLeases>
 {
     public static CommandKind Kind => CommandKind.LeasesExpire;
-
-    public static int Level => FeatureLevel.Leases;
 
     public void Write(FieldWriter to)
     {

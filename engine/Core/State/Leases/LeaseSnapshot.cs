@@ -4,12 +4,12 @@ using Praetor.Core.State.Kv;
 
 namespace Praetor.Core.State.Leases;
 
-/// <summary>Leases in snapshots. They follow the records of their objects, which stay as older releases know them.</summary>
+/// <summary>Leases in snapshots. They follow the records of their objects.</summary>
 internal sealed class LeaseSnapshot : ISnapshotTable
 {
     public string Name => "leases";
 
-    public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.Lease, Restore, "Lease", FeatureLevel.Leases)];
+    public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.Lease, Restore, "Lease")];
 
     public void Write(StateRoot root, SnapshotWriter to)
     {

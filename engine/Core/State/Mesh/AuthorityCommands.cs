@@ -14,8 +14,6 @@ public sealed partial record SetCertificateAuthority([Field(2)] CertificateAutho
 {
     public static CommandKind Kind => CommandKind.CertificateAuthoritySet;
 
-    public static int Level => FeatureLevel.Mesh;
-
     public static CommandTimers Timers => new(Applied: "fsm.ca");
 
     [Mapping]
@@ -45,8 +43,6 @@ public sealed record TakeSerialNumbers(long Count) : ICommand<TakeSerialNumbers>
     public const long MaxCount = 1 << 16;
 
     public static CommandKind Kind => CommandKind.SerialNumbersTake;
-
-    public static int Level => FeatureLevel.Mesh;
 
     public void Write(FieldWriter to) => to.Int(Count);
 

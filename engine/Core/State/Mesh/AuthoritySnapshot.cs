@@ -2,12 +2,12 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Mesh;
 
-/// <summary>The certificate authority in snapshots. Without one there is no such record, so older releases can read these archives.</summary>
+/// <summary>The certificate authority in snapshots. Without one there is no such record.</summary>
 internal sealed class AuthoritySnapshot : ISnapshotTable
 {
     public string Name => "certificate-authority";
 
-    public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.CertificateAuthority, Restore, "ConnectCA", FeatureLevel.Mesh)];
+    public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.CertificateAuthority, Restore, "ConnectCA")];
 
     public void Write(StateRoot root, SnapshotWriter to)
     {

@@ -13,8 +13,6 @@ public sealed record SetMove(MoveState Next, CommitRestore? Import = null) : ICo
 {
     public static CommandKind Kind => CommandKind.MoveSet;
 
-    public static int Level => FeatureLevel.Move;
-
     /// <summary>True for the commands that a copy takes. Serial numbers are for the certificates of agents that enrol.</summary>
     public static bool MayChangeCopy(CommandKind kind) => kind is CommandKind.MoveSet or CommandKind.FeatureLevelSet
         or CommandKind.RestoreBegin or CommandKind.RestorePiece or CommandKind.RestoreAbandon or CommandKind.SerialNumbersTake
@@ -47,8 +45,7 @@ internal sealed class MoveSnapshot : ISnapshotTable
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.Move, static (ref from, state) => state.Root = state.Root with { Move = MoveState.Read(ref from) },
-            Level: FeatureLevel.Move),
+        new(SnapshotTag.Move, static (ref from, state) => state.Root = state.Root with { Move = MoveState.Read(ref from) }),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to) => root.Move?.Write(to.Begin(SnapshotTag.Move));

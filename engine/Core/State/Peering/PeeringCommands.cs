@@ -9,8 +9,6 @@ public sealed record SetPeering(PeeringRecord Peering) : ICommand<SetPeering>
 {
     public static CommandKind Kind => CommandKind.PeeringSet;
 
-    public static int Level => FeatureLevel.Federation;
-
     public static CommandTimers Timers => new("peering.write", "fsm.peering", "write");
 
     public void Write(FieldWriter to) => Peering.Write(to);
@@ -24,8 +22,6 @@ public sealed record SetPeering(PeeringRecord Peering) : ICommand<SetPeering>
 public sealed record RemovePeering(string Name) : ICommand<RemovePeering>
 {
     public static CommandKind Kind => CommandKind.PeeringRemove;
-
-    public static int Level => FeatureLevel.Federation;
 
     public void Write(FieldWriter to) => to.Text(Name);
 
@@ -41,8 +37,6 @@ public sealed record RemovePeering(string Name) : ICommand<RemovePeering>
 public sealed record ImportServices(string Name, string Id, IReadOnlyList<ServiceUpdate> Updates) : ICommand<ImportServices>
 {
     public static CommandKind Kind => CommandKind.PeeringImport;
-
-    public static int Level => FeatureLevel.Federation;
 
     public void Write(FieldWriter to)
     {

@@ -10,9 +10,9 @@ internal sealed class PeeringSnapshot : ISnapshotTable
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.Peering, static (ref from, state) => state.Peerings.Add(PeeringRecord.Read(ref from)), "Peering", FeatureLevel.Federation),
-        new(SnapshotTag.PeeringsIndex, static (ref from, state) => state.Peerings.Index = from.Index(), Level: FeatureLevel.Federation),
-        new(SnapshotTag.Imported, RestoreImported, "Register", FeatureLevel.Federation),
+        new(SnapshotTag.Peering, static (ref from, state) => state.Peerings.Add(PeeringRecord.Read(ref from)), "Peering"),
+        new(SnapshotTag.PeeringsIndex, static (ref from, state) => state.Peerings.Index = from.Index()),
+        new(SnapshotTag.Imported, RestoreImported, "Register"),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

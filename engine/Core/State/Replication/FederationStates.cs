@@ -51,8 +51,6 @@ public sealed record SetFederationState(FederationState Wanted) : ICommand<SetFe
 {
     public static CommandKind Kind => CommandKind.FederationStateSet;
 
-    public static int Level => FeatureLevel.Federation;
-
     public void Write(FieldWriter to) => Wanted.Write(to);
 
     public static SetFederationState Read(ref FieldReader from) => new(FederationState.Read(ref from));
@@ -69,8 +67,6 @@ public sealed record SetFederationState(FederationState Wanted) : ICommand<SetFe
 public sealed record DeleteFederationState(string Datacenter) : ICommand<DeleteFederationState>
 {
     public static CommandKind Kind => CommandKind.FederationStateDelete;
-
-    public static int Level => FeatureLevel.Federation;
 
     public void Write(FieldWriter to) => to.Text(Datacenter);
 
@@ -91,9 +87,9 @@ internal sealed class FederationStateSnapshot : ISnapshotTable
         new(SnapshotTag.FederationState, static (ref from, state) => state.Root = state.Root with
         {
             FederationStates = state.Root.FederationStates.With(FederationState.Read(ref from) with { CreateIndex = from.Index(), ModifyIndex = from.Index() }),
-        }, "FederationState", Level: FeatureLevel.Federation),
+        }, "FederationState"),
         new(SnapshotTag.FederationStatesIndex, static (ref from, state) =>
-            state.Root = state.Root with { FederationStates = state.Root.FederationStates with { Index = from.Index() } }, Level: FeatureLevel.Federation),
+            state.Root = state.Root with { FederationStates = state.Root.FederationStates with { Index = from.Index() } }),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -9,8 +9,6 @@ public sealed record SetKeyRules(IReadOnlyList<KeyRule> Rules) : ICommand<SetKey
 {
     public static CommandKind Kind => CommandKind.KeyRulesSet;
 
-    public static int Level => FeatureLevel.Federation;
-
     public void Write(FieldWriter to) => to.List(Rules, static (to, rule) => rule.Write(to));
 
     public static SetKeyRules Read(ref FieldReader from) => new(from.List(3, KeyRule.Read) ?? []);
@@ -29,8 +27,6 @@ public sealed record SetKeyRules(IReadOnlyList<KeyRule> Rules) : ICommand<SetKey
 public sealed record CopyKeys(KeyRule Rule, KeyPosition Before, KeyPiece Piece) : ICommand<CopyKeys>
 {
     public static CommandKind Kind => CommandKind.KeysCopy;
-
-    public static int Level => FeatureLevel.Federation;
 
     public void Write(FieldWriter to)
     {

@@ -16,8 +16,6 @@ public sealed partial record SetReplicaSource([Field(1)] string Table, [Field(2)
 
     public static CommandKind Kind => CommandKind.ReplicaSourceSet;
 
-    public static int Level => FeatureLevel.Federation;
-
     [Mapping]
     public partial void Write(FieldWriter to);
 
@@ -44,7 +42,7 @@ internal sealed class ReplicaSourceSnapshot : ISnapshotTable
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.ReplicaSource, static (ref from, state) => state.Root = state.Root with { ReplicaSources = state.Root.ReplicaSources.SetItem(from.Text(), from.Text()) }, Level: FeatureLevel.Federation),
+        new(SnapshotTag.ReplicaSource, static (ref from, state) => state.Root = state.Root with { ReplicaSources = state.Root.ReplicaSources.SetItem(from.Text(), from.Text()) }),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

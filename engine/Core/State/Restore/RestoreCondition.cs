@@ -39,8 +39,6 @@ public sealed partial record CommitRestoreIf([Field(1)] CommitRestore Commit, [F
 {
     public static CommandKind Kind => CommandKind.RestoreCommitIf;
 
-    public static int Level => FeatureLevel.Leases;
-
     [Mapping]
     public partial void Write(FieldWriter to);
 

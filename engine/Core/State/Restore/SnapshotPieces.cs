@@ -59,8 +59,6 @@ public sealed class SnapshotPieces : IDisposable
 
             if (record.Length > UploadLimits.MaxBytes - _pieceBytes - CommandHeadBytes)
                 throw new InvalidDataException($"a record of {record.Length} bytes is too large for the log");
-            if (record.Length > CommandEncoding.MaxBytes - _pieceBytes - CommandHeadBytes)
-                Level = Math.Max(Level, UploadPiece.Level);
             Level = Math.Max(Level, SnapshotReader.LevelOf(record));
             BinaryPrimitives.WriteInt32LittleEndian(_piece.GetSpan(4), record.Length);
             _piece.Advance(4);

@@ -28,9 +28,6 @@ public sealed partial record SessionRecord
     /// <summary>Maximum length of an id: that of a UUID.</summary>
     public const int MaxIdChars = 36;
 
-    /// <summary>The feature level that each version of the stored form needs, from version 1 on.</summary>
-    private static ReadOnlySpan<int> Levels => [0];
-
     /// <summary>The UUID of the session, with which it is renewed or destroyed and acquires locks. The servers choose it.</summary>
     [Field(1, "ID", FieldStyle.Shown)] public required string Id { get; init; }
 
@@ -100,10 +97,6 @@ public sealed partial record SessionRecord
     /// <exception cref="InvalidDataException">The record is malformed.</exception>
     [Mapping]
     public static partial SessionRecord Read(ref FieldReader reader);
-
-    /// <summary>Returns the feature level at which all servers can read what <see cref="Write"/> wrote.</summary>
-    /// <exception cref="InvalidDataException">Its version is not known.</exception>
-    public static int LevelOf(ReadOnlySpan<byte> stored) => Levels[new FieldReader(stored).Version((byte)Levels.Length) - 1];
 
     private void ServiceChecksOfWrite(FieldWriter writer) =>
         writer.TextList([.. ServiceChecks.SelectMany(static check => new[] { check.Id, check.Namespace })]);

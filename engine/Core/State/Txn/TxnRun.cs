@@ -31,8 +31,8 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     private int _encodedCount;
     private long _readBytes;
 
-    /// <summary>Releases before this level have no such limit, and all servers must get the same result.</summary>
-    private bool HasReadTooMuch => _readBytes > UploadLimits.MaxTxnReadBytes && batch.Root.FeatureLevel >= FeatureLevel.Leases;
+    /// <summary>Entries below this level were applied without the limit, and a replay must get the same result.</summary>
+    private bool HasReadTooMuch => _readBytes > UploadLimits.MaxTxnReadBytes && batch.Root.FeatureLevel >= FeatureLevel.LargeValues;
 
     public TxnOutcome Run(IReadOnlyList<TxnOp> ops, ReadOnlySpan<byte> command = default)
     {

@@ -16,8 +16,6 @@ public readonly ref struct UploadPiece(string id, long offset, ReadOnlySpan<byte
 
     public static CommandKind Kind => CommandKind.UploadPiece;
 
-    public static int Level => FeatureLevel.Leases;
-
     public void Write(FieldWriter to)
     {
         to.Text(id);
@@ -58,8 +56,6 @@ public readonly ref struct CommitUpload(string id, long length, ReadOnlySpan<byt
     private readonly ReadOnlySpan<byte> _write = write;
 
     public static CommandKind Kind => CommandKind.UploadCommit;
-
-    public static int Level => FeatureLevel.Leases;
 
     /// <summary>True for commands that may be uploaded as a whole, and so may be longer than a log entry.</summary>
     public static bool TakesWhole(CommandKind kind) => kind is CommandKind.Txn or CommandKind.RestorePiece;
@@ -126,8 +122,6 @@ public readonly ref struct CommitUpload(string id, long length, ReadOnlySpan<byt
 public sealed record AbandonUpload(string Id) : ICommand<AbandonUpload>
 {
     public static CommandKind Kind => CommandKind.UploadAbandon;
-
-    public static int Level => FeatureLevel.Leases;
 
     public void Write(FieldWriter to) => to.Text(Id);
 

@@ -7,7 +7,7 @@ internal sealed class UploadSnapshot : ISnapshotTable
 {
     public string Name => "uploads";
 
-    public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.Upload, Restore, Level: FeatureLevel.Leases)];
+    public IReadOnlyList<SnapshotRecord> Records { get; } = [new(SnapshotTag.Upload, Restore)];
 
     public void Write(StateRoot root, SnapshotWriter to)
     {

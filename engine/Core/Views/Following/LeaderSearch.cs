@@ -48,7 +48,6 @@ public sealed class LeaderSearch
             return true;
         if (Place == 0 && contact is not { IsLost: true })
         {
-            // Servers of the previous release answer at once, so this is also how often they are asked.
             _rounds = contact is null ? _rounds + 1 : 0;
             PauseMs = (long)s_withoutAnswer.After(Math.Max(_rounds, 1)).TotalMilliseconds;
             return false;

@@ -272,11 +272,9 @@ internal sealed class AgentStreams(IFeedSource source, int pieceBytes, int shard
     private ViewEnd BeginRows(Subscription added, IReadOnlyList<ulong> digest, ViewCall call, ref long work)
     {
         int maxBytes = Math.Min(call.MaxViewBytes, Publisher.MaxViewBytes);
-        // An agent of an earlier release gets computed and relayed views of any size, as its own servers give them.
-        int wholeBytes = call.TakesPieces || added.Feed is StateFeed ? pieceBytes : maxBytes;
         _rows.ResetWrittenCount();
-        ViewEnd refusal = added.Feed.WriteSnapshot(new FieldWriter(_rows), digest, maxBytes, wholeBytes, ref work);
-        if (refusal != ViewEnd.TooLarge || !call.TakesPieces || wholeBytes >= maxBytes)
+        ViewEnd refusal = added.Feed.WriteSnapshot(new FieldWriter(_rows), digest, maxBytes, pieceBytes, ref work);
+        if (refusal != ViewEnd.TooLarge || pieceBytes >= maxBytes)
             return refusal;
         refusal = added.Feed.WriteOutline(new FieldWriter(_rows), digest, maxBytes, ref work, out UnsentSlices? unsent);
         added.Unsent = unsent is { IsEmpty: false } ? unsent : null;

@@ -8,7 +8,7 @@ namespace Praetor.Runtime.Agent.Store;
 /// <summary>Services and the definitions of checks on disk. A service has no node there, and durations are ticks of 100 ns.</summary>
 internal static partial class RecordFiles
 {
-    /// <summary>It has <c>Port</c> also beside named ports, because an older release reads only that.</summary>
+    /// <summary>Writes a service. It has <c>Port</c> also beside named ports.</summary>
     [Mapping(Except = "Node PeerName", Shown = "ID Service")]
     public static partial void WriteService(Utf8JsonWriter json, ServiceRecord service);
 

@@ -37,7 +37,7 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger, DutyS
 
     /// <summary>
     /// Takes the boot id of the last run out of its results, and queues this one. Returns true if they differ. The id is stored as
-    /// an expired result of no check, so that an earlier release removes it and leaves no outdated one.
+    /// an expired result of no check.
     /// </summary>
     public bool TakeBootId(List<StoredCheckState> results, string? bootId)
     {

@@ -5,11 +5,11 @@ namespace Praetor.Runtime.Agent.Store;
 
 /// <summary>
 /// The status that each check's own token wrote last. The agent token may restore that status, and no better one (http-agent 4.2).
-/// Passing is not stored, so checks that release 0.4.0 has demoted recover, too. Thread-safe for different checks.
+/// Passing is not stored, so a check without a stored ceiling may recover. Thread-safe for different checks.
 /// </summary>
 internal sealed class StatusCeilings(RegistrationFiles files)
 {
-    /// <summary>A ceiling is stored as an expired result with this prefix, so an earlier release removes it.</summary>
+    /// <summary>A ceiling is stored as an expired result with this prefix.</summary>
     private const string Prefix = "\0ceiling:";
 
     private readonly ConcurrentDictionary<string, string> _statuses = new(concurrencyLevel: 1, capacity: 0, StringComparer.Ordinal);

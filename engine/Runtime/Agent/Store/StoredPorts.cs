@@ -8,7 +8,7 @@ namespace Praetor.Runtime.Agent.Store;
 /// <param name="Use">Text that was stored with it.</param>
 internal readonly record struct StoredPort(string Id, int Port, string Use);
 
-/// <summary>Stores ports of one kind. Each is an expired check result, so an earlier release removes it.</summary>
+/// <summary>Stores ports of one kind. Each is an expired check result.</summary>
 /// <param name="files">The agent's files.</param>
 /// <param name="prefix">Starts the check ID of each such result.</param>
 internal sealed class StoredPorts(RegistrationFiles files, string prefix)

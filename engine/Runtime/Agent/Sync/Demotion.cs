@@ -100,12 +100,12 @@ internal sealed class Demotion(AgentParts parts, SyncRefusals refusals, StatusCe
         var refusal = await WriteStatusAsync(node, check, cancellation).ConfigureAwait(false);
         if (refusal is null)
             AgentLog.CheckDemoted(parts.Logger, check.CheckId, check.Status);
-        // Servers before 0.4.0 demand service:write for the status, but not for this.
+        // If the status is refused, the instance must not stay healthy.
         return refusal is not null && takesServiceOut
             ? await WithdrawAsync(node, check.ServiceId, cancellation).ConfigureAwait(false) : refusal;
     }
 
-    /// <summary>Takes a demotion back. Servers of release 0.4.0 refuse that; each full sync tries again.</summary>
+    /// <summary>Takes a demotion back. If that is refused, each full sync tries again.</summary>
     private async Task RestoreAsync(NodeRecord node, CheckRecord check, HeldNode held, CancellationToken cancellation)
     {
         if (held.Find(check) is { } before)

@@ -11,7 +11,7 @@ internal static class NodeReadingCodec
     /// <summary>Longest wait that an agent may ask for.</summary>
     private static readonly TimeSpan s_maxLimit = TimeSpan.FromMinutes(11);
 
-    /// <summary>Servers of 0.1.0 refuse a request with a service id.</summary>
+    /// <summary>Encodes a request for a whole node, or with a service id for that one instance.</summary>
     public static byte[] EncodeRequest(
         string node, long afterIndex, TimeSpan limit, string? serviceId = null) => FieldWriter.ToBytes(writer =>
     {

@@ -12,17 +12,11 @@ namespace Praetor.Runtime.Agent.Sync;
 /// <summary>The catalog as an agent without state reaches it: through whichever server answers. Thread-safe.</summary>
 /// <param name="servers">The servers.</param>
 /// <param name="callTimeout">Maximum time to wait for an answer.</param>
-/// <param name="hasTokens">Access control is on. Otherwise no tokens are sent, so that servers of the previous release understand the calls.</param>
+/// <param name="hasTokens">Access control is on. Otherwise the calls carry no token.</param>
 public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> callTimeout, bool hasTokens) : ICatalogAccess
 {
     /// <summary>Called when a server has answered a write. Optional.</summary>
     public Action? OnWritten { get; init; }
-
-    /// <summary>Tells whether all servers can read a single instance. Without it, whole nodes are read.</summary>
-    public ServerDirectory? Directory { get; init; }
-
-    private bool ReadsInstances => Directory?.All is { Count: > 0 } all
-        && all.All(static server => server.Status == MemberStatus.Left || server.FeatureLevel >= FeatureLevel.SingleIntentions);
 
     /// <inheritdoc/>
     public ValueTask<NodeReading> ReadNodeAsync(
@@ -32,15 +26,11 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
     /// <inheritdoc/>
     public ValueTask<NodeReading> ReadInstanceAsync(
         string node, string serviceId, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation) =>
-        ReadAsync(NodeReadingCodec.EncodeRequest(node, afterIndex, limit, ReadsInstances ? serviceId : null), limit, token, cancellation);
+        ReadAsync(NodeReadingCodec.EncodeRequest(node, afterIndex, limit, serviceId), limit, token, cancellation);
 
     /// <inheritdoc/>
     public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
-        // An older server would store the record, and then ignore its newer fields, such as named ports.
-        if (request.Service?.NeededLevel() is > 0 and int level && ServerBelow(level) is { } older)
-            return new(FeatureLevel.Refusal(level, older));
-
         using CommandBuffer command = request.Encode();
         return await WriteAsync(command, token, cancellation).ConfigureAwait(false);
     }
@@ -51,10 +41,6 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
         using CommandBuffer command = request.Encode();
         return await WriteAsync(command, token, cancellation).ConfigureAwait(false);
     }
-
-    /// <summary>Returns the level of a server that does not support this one; null if all do.</summary>
-    private int? ServerBelow(int level) =>
-        Directory?.All.FirstOrDefault(server => server.Status != MemberStatus.Left && server.FeatureLevel < level)?.FeatureLevel;
 
     private async ValueTask<NodeReading> ReadAsync(byte[] request, TimeSpan limit, string token, CancellationToken cancellation) =>
         NodeReadingCodec.Decode((await AskAsync(ServerMethod.ReadNode, request, limit, token, cancellation).ConfigureAwait(false)).Span);

@@ -98,19 +98,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         where T : IClientCommand<T>
     {
         caller.RefuseIfMissing(command.MissingRight(caller.Authorizer, root));
-        ServiceRecord? service = command switch
-        {
-            RegisterRequest request => request.Service,
-            RegisterLeased leased => leased.Request.Service,
-            _ => null,
-        };
-        if (service?.NeededLevel() is > 0 and int level
-            && await server.Writes.LevelRefusalAsync(level).ConfigureAwait(false) is { } tooEarly)
-        {
-            return tooEarly;
-        }
-
-        return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(root.Encode(command, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
+        return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(command.EncodeFor(caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
     }
 
     private async ValueTask<Authorizer> RightsAsync(string token, CancellationToken cancellation) =>
@@ -124,7 +112,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
             if (command is DeregisterRequest { ServiceId: "", CheckId: "" } removal)
                 await LargeRemovals.ShrinkNodeAsync(server, removal.Node).ConfigureAwait(false);
             return isUnchanged(server.Root.Catalog) ? null : FailureOf((await server
-                .ProposeAsLeaderAsync(server.Root.Encode(command, Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal);
+                .ProposeAsLeaderAsync(command.EncodeFor(Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal);
         }
 
         // The token or its rights may be new, so the state must be.
@@ -163,7 +151,7 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         Caller caller = await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
         StateRoot root = server.Root;
         return StatusUpdateOf(root.Catalog, caller.Authorizer, request) is { } update && (root.Catalog.IsUnchangedBy(update)
-            || (await server.ProposeAsync(root.Encode(update, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null);
+            || (await server.ProposeAsync(update.EncodeFor(caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal is null);
     }
 
     private static RequestFailure? FailureOf(string? refusal) => refusal is null ? null : new(refusal);

@@ -43,7 +43,7 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
         while (KeyReplica.Of(await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false), rule) is { } replica)
         {
             KeyPosition before = replica.Position;
-            var request = new KeyRequest(rule.Prefix, token(), before, MayWait: IsCurrent && !before.IsInPass, MayStream: server.MayUsePieces(0));
+            var request = new KeyRequest(rule.Prefix, token(), before, MayWait: IsCurrent && !before.IsInPass);
             ReadOnlyMemory<byte> answer = await AskAsync(request, cancellation).ConfigureAwait(false);
             _isCurrent &= !answer.IsEmpty;
             await using KeyStream? stream = answer.IsEmpty ? new KeyStream(federation, rule.Source, request, cancellation) : null;

@@ -68,7 +68,7 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
     private async Task<bool> SetAsync(IReadOnlyList<KeyRule> wanted)
     {
         int before = server.Root.KeyReplicas.Length;
-        if (!AreInForce(wanted) && server.Root.FeatureLevel >= FeatureLevel.Federation)
+        if (!AreInForce(wanted))
         {
             if (await server.TryProposeAsLeaderAsync(new SetKeyRules(wanted).Encode()).ConfigureAwait(false) is null)
                 return false;

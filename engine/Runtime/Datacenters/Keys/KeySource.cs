@@ -19,10 +19,10 @@ namespace Praetor.Runtime.Datacenters.Keys;
 /// <param name="Token">The replication token. Secret.</param>
 /// <param name="Position">What the copy has.</param>
 /// <param name="MayWait">True if the source may wait for a change.</param>
-/// <param name="MayStream">True if the copy can take a long value as a stream. Older releases neither send nor read this field.</param>
+/// <param name="MayStream">Always true. It stays on the wire, because a source of 0.6.0 streams long values only then.</param>
 [Record(Version = 1)]
 internal sealed partial record KeyRequest([Field(1)] string Prefix, [Field(2)] string Token, [Field(3)] KeyPosition Position,
-    [Field(4)] bool MayWait, [Field(5, FieldStyle.Appended)] bool MayStream = false)
+    [Field(4)] bool MayWait, [Field(5)] bool MayStream = true)
 {
     /// <summary>Longest wait for a change. It is short, because a silent cut is only noticed behind it.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromSeconds(30);
@@ -60,7 +60,7 @@ public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bo
         }
 
         if (omitted is not null)
-            return asked.MayStream ? default : throw new ServerErrorException($"a value has {omitted.ValueLength} bytes: install the newest release on all servers that copy it");
+            return default;
         var bytes = new ArrayBufferWriter<byte>(4096);
         piece.Write(new FieldWriter(bytes));
         return bytes.WrittenMemory;
@@ -94,7 +94,7 @@ public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bo
         if (Array.Find(root.KeyReplicas, replica => replica.Destination.Length > prefix.Length && replica.Destination.AsSpan().StartsWith(prefix)) is { } inner)
             throw new ServerErrorException($"{GoQuote.Quote(asked.Prefix)} contains {GoQuote.Quote(inner.Rule.Destination)}, which is a copy itself: give each part a rule of its own");
         KeyChanges changes = KeyChanges.After(asked.Position, root, server.ClusterId, prefix, PieceBytes);
-        if (changes.Ranges is [{ Entry: { } large } only] && large.ValueLength > (asked.MayStream ? PieceBytes : CommandEncoding.MaxBytes))
+        if (changes.Ranges is [{ Entry: { } large } only] && large.ValueLength > PieceBytes)
             return (new KeyPiece([new KeyRange(only.From, only.Until, large.Flags, [])], changes.Position), large);
         var ranges = new List<KeyRange>(changes.Ranges.Count);
         foreach (ChangedRange range in changes.Ranges)

@@ -34,7 +34,7 @@ public sealed class CopyBarrier(ServerRuntime server, IReadOnlyList<ReplicationD
         catch (Exception late) when (late is OperationCanceledException or NoLeaderException or ServerStoppedException
             or ServerErrorException or IOException)
         {
-            // The status of the replication tells why. A leader of an older release does not know the call.
+            // The status of the replication tells why.
         }
     }
 

@@ -10,12 +10,12 @@ namespace Praetor.Runtime.Datacenters.Replication;
 /// <param name="Wait">How long to wait for that.</param>
 /// <param name="Keys">The records to send; null for the list.</param>
 /// <param name="ClusterId">The cluster that sent the last list. The same index in a rebuilt primary stands for other records.</param>
-/// <param name="TakesChanges">False from 0.5.0, for which no list need be remembered.</param>
+/// <param name="TakesChanges">Always true. It stays on the wire, because a primary of 0.6.0 sends changes only then.</param>
 /// <param name="LastListId">The <see cref="ReplicaList.Id"/> of a list that is copied completely; 0 to get a whole one.</param>
 [Record(Version = 1)]
 internal sealed partial record ReplicaRequest([Field(1)] string Table, [Field(2)] string Token, [Field(3)] long After,
-    [Field(4)] TimeSpan Wait, [Field(5)] IReadOnlyList<string>? Keys, [Field(6, FieldStyle.Appended)] string? ClusterId = null,
-    [Field(7, FieldStyle.Appended)] bool TakesChanges = false, [Field(8, FieldStyle.Appended)] long LastListId = 0)
+    [Field(4)] TimeSpan Wait, [Field(5)] IReadOnlyList<string>? Keys, [Field(6)] string? ClusterId = null,
+    [Field(7)] bool TakesChanges = true, [Field(8)] long LastListId = 0)
 {
     /// <summary>Encodes the request.</summary>
     [Mapping]
@@ -37,7 +37,7 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
     /// <summary>Name of the policy by which the operator of a cluster says so. It has the id, so that it means nothing in a later cluster.</summary>
     public static string FreshStartPolicy(string clusterId) => $"fresh-start-{clusterId}";
 
-    /// <summary>By this, the next request asks its server for the changes only. 0 if it cannot, as with 0.5.0.</summary>
+    /// <summary>By this, the next request asks its server for the changes only. 0 if it cannot.</summary>
     public long Id { get; init; }
 
     /// <summary>The keys that were deleted since the earlier list; null for a whole list.</summary>
@@ -72,7 +72,7 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
         foreach ((string key, byte[] digest) in reader.List(2, static (ref from) => (from.Text(), from.Bytes().ToArray())) ?? [])
             digests[key] = digest;
         var list = new ReplicaList(clusterId, index, digests, reader.Bool());
-        return reader.AtEnd ? list : list with { Id = reader.Int(), Deleted = reader.List(1, static (ref from) => from.Text()) };
+        return list with { Id = reader.Int(), Deleted = reader.List(1, static (ref from) => from.Text()) };
     }
 }
 

@@ -61,7 +61,7 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers,
         bool isFreshStart = root.Acl.FindPolicyByName(ReplicaList.FreshStartPolicy(server.ClusterId)) is not null;
         return new ReplicaList(server.ClusterId, table.IndexOf(root), digests, isFreshStart)
         {
-            Id = asked.TakesChanges && table.ChangesAfter(root) is { } next ? _sent.Add(table, next, asked.LastListId) : 0,
+            Id = table.ChangesAfter(root) is { } next ? _sent.Add(table, next, asked.LastListId) : 0,
             Deleted = deleted,
         };
     }

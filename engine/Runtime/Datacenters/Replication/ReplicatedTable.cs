@@ -323,21 +323,13 @@ public abstract class ReplicatedTable
 
         internal override async Task<IReadOnlyList<Refused<ReplicaRecord>>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation)
         {
-            List<Refused<ReplicaRecord>> refused = [];
             foreach (ReplicaRecord record in records)
             {
                 SetEntry sent = CommandOf<SetEntry>(record.Content);
-                // An older server would leave a field out of its plans, such as the TLS of a gateway or the negation of a match.
-                if (sent.Record.Entry?.Level is { } needed && server.Root.FeatureLevel is var level && needed > level)
-                {
-                    refused.Add(new(record, FeatureLevel.Refusal(needed, level)));
-                    continue;
-                }
-
                 await WriteAsync(server, checkedAt => (sent with { CheckedAt = checkedAt }).Encode(), cancellation).ConfigureAwait(false);
             }
 
-            return refused;
+            return [];
         }
 
         /// <summary>Names ignore case: another spelling must not look like a deletion.</summary>

@@ -135,7 +135,7 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     private ValueTask<ReadOnlyMemory<byte>> AskAsync(TimeSpan wait, IReadOnlyList<string>? keys, CancellationToken cancellation)
     {
         string? source = server.Root.ReplicaSources.GetValueOrDefault(table.Name);
-        var request = new ReplicaRequest(table.Name, token(), Status.Index, wait, keys, source, TakesChanges: true, _listId);
+        var request = new ReplicaRequest(table.Name, token(), Status.Index, wait, keys, source, LastListId: _listId);
         return federation.AskAsync(primary, ServerMethod.Replicate, request.Encode(), isRead: true, wait, s_timeout, cancellation);
     }
 }

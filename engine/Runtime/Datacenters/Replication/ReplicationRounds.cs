@@ -44,7 +44,7 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
         while (!cancellation.IsCancellationRequested)
         {
             Task returned = federation.NextJoin;
-            bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && mayRun();
+            bool isAllowed = mayRun();
             bool wasFailing = !isDone && status.LastError is not null;
             TaskCompletionSource? requested = Requests?.Take();
             isDone = isAllowed

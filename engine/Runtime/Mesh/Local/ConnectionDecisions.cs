@@ -43,7 +43,7 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
         return new ConnectionDecision(matches.PeerDomains.Contains(source.TrustDomain) ? s_fromPeer : IntentionMatches.Decide(matches.Intentions, source.Name, otherwise), read);
     }
 
-    /// <summary>The intentions are named after the service, and so come last. Older servers send nothing else.</summary>
+    /// <summary>The intentions are named after the service, and so come last.</summary>
     private static InboundIntentions ReadMatches(ReadOnlyMemory<byte> answer) =>
         new GoJsonReader(answer.Span).ReadAny() is SortedList<string, object?> { Count: > 0 } byName
             ? new(Intention.ReadAll(byName.Values[^1]),

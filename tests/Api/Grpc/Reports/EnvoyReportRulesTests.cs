@@ -60,13 +60,11 @@ public sealed class EnvoyReportRulesTests
     }
 
     [Fact]
-    public async Task Explain_shows_a_refusal_as_an_obstacle_that_does_not_decide()
+    public async Task Explain_shows_what_an_Envoy_has_refused()
     {
         FakeEnvoy envoy = new FakeEnvoy { Problems = ["listener x is left out"] }.Refuses("cannot bind");
         Assert.Equal("""
             web reaches db
-            Obstacles:
-               the Envoy of n1/web-proxy has refused a part of its configuration
             Proxy n1/web-proxy
                Envoy 1.35.2 is connected to agent a1 since 1970-01-01T00:00:00Z
                problem: listener x is left out

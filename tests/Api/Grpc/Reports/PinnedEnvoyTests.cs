@@ -52,16 +52,6 @@ public sealed class PinnedEnvoyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_at_an_agent_that_does_not_tell_is_counted()
-    {
-        await _client.WriteAsync($"/v1/internal/mesh/envoy/{Proxy}?node=c1", "{'Connected':true}");
-
-        string error = (await _client.RunAsync("rotate", "mesh-ca")).Error;
-
-        Assert.Contains("any of 1 at agents of an older release", error, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task One_without_TLS_is_not_named()
     {
         await using ScriptedEnvoy plain = await ConnectAsync(GrpcCall.At(_client));

@@ -90,11 +90,8 @@ public enum Faults
     OfTheFeed = ListenersFirst | NoKeepAlive | BrokenPatchStops | BrokenGuardCloses | OpensOnlyWithServers | ClosesByName
         | OverridesWithoutTags,
 
-    /// <summary>The forms of release f3b66dab.</summary>
-    Release030 = RulesNotInRoutes | EndpointsTimeOut | EndpointsWithoutTarget | WatchedFolder | UnknownPortsAnswer,
-
-    /// <summary>The forms of release 5ce09f64.</summary>
-    Release040 = OlderRoutesFrozen | UnknownPortsAnswer | KeysWithoutDns,
+    /// <summary>A listener has the plain hash as its version, as Consul gives it.</summary>
+    PlainVersions = 1 << 20,
 }
 
 /// <summary>The product's resources for some settings, and what the model reads in their bytes.</summary>
@@ -213,8 +210,7 @@ internal static class RealForms
             s_shared.Share(XdsTypes.Of("type.googleapis.com/" + kind.Type)!.Value, item)))];
         if (faults.HasFlag(Faults.RoutesBehindClusters))
             resources = Array.ConvertAll(resources, static each => each.Type == XdsType.Route ? WithoutRules(each) : each);
-        // Releases before 0.6.0 gave a listener the plain hash as its version.
-        if (faults is Faults.Release030 or Faults.Release040)
+        if (faults is Faults.PlainVersions)
             resources = Array.ConvertAll(resources, static each => each.Type == XdsType.Listener ? WithPlainVersion(each) : each);
         bool hasStandIns =
             (faults & (Faults.RulesNotInRoutes | Faults.ConstantName | Faults.NoStandIns | Faults.RoutesBehindClusters)) == 0;

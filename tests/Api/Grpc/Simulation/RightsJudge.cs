@@ -20,9 +20,8 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
 
     /// <summary>For each version of a listener and each call, the oldest configuration that may still decide.</summary>
     private readonly Dictionary<ModelParent, int[]> _oldest = [];
-    private readonly HashSet<ModelResource> _of030 = [];
 
-    /// <summary>The listeners of earlier releases, whose routes have no marks.</summary>
+    /// <summary>The listeners from Consul, whose routes have no marks.</summary>
     private readonly HashSet<ModelResource> _unmarked = [];
 
     /// <summary>The listeners whose last rules the present stream may not know.</summary>
@@ -57,12 +56,11 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     /// </summary>
     public void NoteForgotten() => Add(_history[^1].Settings, mayClose: kind != ServiceKinds.MeshGateway || _isUpgrading);
 
-    /// <summary>The listeners at work have come from an earlier release.</summary>
-    public void NoteUpgrade(bool isFrom030)
+    /// <summary>The listeners at work have come from Consul.</summary>
+    public void NoteUpgrade()
     {
         _isUpgrading = true;
         _unmarked.UnionWith(Listeners.Select(static each => each.Resource));
-        _of030.UnionWith(isFrom030 ? _unmarked : []);
     }
 
     /// <summary>No deny could reach a forgotten proxy, so no call passes that intentions would decide.</summary>
@@ -200,7 +198,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         Verdict plain = PlainVerdict(_history[^1].Settings, probe);
         bool isElsewhere = plain.Service is not null && plain.Entrance != chain.Entrance;
         bool isPlain = plain.Needs.Count == 0 || _probes.All[probe].Caller == "b";
-        if (arrival is null or ['!', ..] || !isPlain || isElsewhere || _of030.Contains(listener.Resource))
+        if (arrival is null or ['!', ..] || !isPlain || isElsewhere)
             return null;
         count(proxy.Draining.Contains(listener) ? "plain verdict on an open connection" : "plain verdict on an older listener at work");
         if (plain.Service is null)
@@ -220,9 +218,8 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
         // The port leads elsewhere by now, but a connection stays with its entrance.
         if (newest.Service is not null && newest.Entrance != chain.Entrance)
             return true;
-        bool isExcepted = _of030.Contains(listener.Resource)
-            ? newest.Needs.Count > 0 || (chain.Routes.Length == 0 && listener.Resource.IsHttp)
-            : newest.Needs.Any(need => chain.Made.TryGetValue(need.Key, out string? made) ? made != need.Value : !IsApiGateway);
+        bool isExcepted =
+            newest.Needs.Any(need => chain.Made.TryGetValue(need.Key, out string? made) ? made != need.Value : !IsApiGateway);
         count(isExcepted ? "open connection that may keep its rules" : "open connection that must follow");
         return isExcepted;
     }
@@ -254,9 +251,8 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
     private bool IsExcused(ModelParent listener, Chain chain, int probe, int oldest, string? arrival)
     {
         IEnumerable<Stage> since = _history.Skip(oldest);
-        // The name of the routes does not tell what a chain of 0.3.0 makes.
         bool LacksMetadata(Verdict verdict) =>
-            verdict.Needs.Any(need => _of030.Contains(listener.Resource) || chain.Made.GetValueOrDefault(need.Key) != need.Value);
+            verdict.Needs.Any(need => chain.Made.GetValueOrDefault(need.Key) != need.Value);
         bool LacksGuard(Verdict verdict) =>
             verdict.Script != chain.Script && verdict.Script.Contains(MeshSettings.Guard, StringComparison.Ordinal);
         string? excuse = arrival switch
@@ -265,8 +261,7 @@ internal sealed class RightsJudge(ModelProxy proxy, string kind, Action<string> 
             null when _inherited.Any(old => old.Children.Intersect(listener.Children).Any(child => child.Name == chain.Routes))
                 && since.Any(each => LacksMetadata(each.Verdicts[probe]) || LacksGuard(each.Verdicts[probe])) =>
                 "last rules that a new stream does not know",
-            ['!', 'm', ..] when IsApiGateway && since.Select(static each => each.Settings.GatewayTokens())
-                .Concat(oldest == 0 && _of030.Count > 0 ? [""] : []).Distinct().Count() > 1 =>
+            ['!', 'm', ..] when IsApiGateway && since.Select(static each => each.Settings.GatewayTokens()).Distinct().Count() > 1 =>
                 "new rules of a gateway before its new cluster",
             ['!', 'm', ..] when IsApiGateway && _inherited.Contains(listener)
                 && since.Any(static each => each.Settings.HasBadLog && each.Settings.GatewayTokens().Length > 0) =>

@@ -64,7 +64,7 @@ internal sealed class RightsScenario
         _theme = themes[seed / s_kinds.Length % themes.Length];
     }
 
-    /// <summary>The forms of an earlier release, with which Envoy begins before its agent is upgraded. Optional.</summary>
+    /// <summary>The forms with which Envoy begins, before its agent is replaced. Optional.</summary>
     public Faults StartsWith { get; init; }
 
     public void Run()
@@ -122,7 +122,7 @@ internal sealed class RightsScenario
         ComeToRest();
         if (StartsWith == Faults.None)
             return;
-        _judge.NoteUpgrade(isFrom030: StartsWith == Faults.Release030);
+        _judge.NoteUpgrade();
         _faults = faults;
         _agent = new();
         Connect();
@@ -357,8 +357,7 @@ internal sealed class RightsScenario
         Require(isRefused || _stream.Status().All(static status => status.Pending.Count == 0), "wrong status", "something is pending");
         // A file is missing, and then renamed into its place: rule 23.
         Require(
-            _faults.HasFlag(Faults.Release030)
-                || !_envoy.Proxy.Children(XdsType.Secret)
+            !_envoy.Proxy.Children(XdsType.Secret)
                     .Any(static each => each.Value?.Content!["tlsCertificate"]?["watchedDirectory"] is not null),
             "abort", "a rename in a watched folder");
     }

@@ -17,22 +17,18 @@ public sealed class RightsSimulationTests
     [Fact]
     public void A_denied_call_never_passes_an_allowed_one_arrives_and_a_deny_holds_on_every_connection() => RunSeeds(Faults.None);
 
-    [Theory]
-    [InlineData(Faults.Release030)]
-    [InlineData(Faults.Release040)]
-    public void The_same_holds_through_an_upgrade(Faults startsWith) => RunSeeds(startsWith);
+    [Fact]
+    public void The_same_holds_if_the_first_listeners_have_the_versions_of_Consul() => RunSeeds(Faults.PlainVersions);
 
     /// <summary>Each has an order of events that takes thousands of seeds to draw.</summary>
     [Theory]
-    [InlineData("a named port goes while an older chain waits for a broken guard", 11406, Faults.None)]
-    [InlineData("a refused override follows one that has only just left", 12429, Faults.None)]
-    [InlineData("a refused override follows one whose removal is in flight", 13491, Faults.None)]
-    [InlineData("a gateway with tokens gets a new cluster at its upgrade", 452, Faults.Release040)]
-    [InlineData("a name of routes returns while its stand-in is in flight", 6221, Faults.Release030)]
-    [InlineData("a listener loses its tokens during a reconnect", 22409, Faults.None)]
-    public void The_same_holds_in_rare_cases(string what, int seed, Faults startsWith)
+    [InlineData("a named port goes while an older chain waits for a broken guard", 11406)]
+    [InlineData("a refused override follows one that has only just left", 12429)]
+    [InlineData("a refused override follows one whose removal is in flight", 13491)]
+    [InlineData("a listener loses its tokens during a reconnect", 22409)]
+    public void The_same_holds_in_rare_cases(string what, int seed)
     {
-        Exception? failure = Record.Exception(new RightsScenario(seed, Faults.None, []) { StartsWith = startsWith }.Run);
+        Exception? failure = Record.Exception(new RightsScenario(seed, Faults.None, []).Run);
 
         Assert.True(failure is null, $"{what}: {failure?.Message}");
     }

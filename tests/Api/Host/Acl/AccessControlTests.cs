@@ -50,6 +50,7 @@ public sealed class GuardedCluster : IAsyncLifetime
 }
 
 /// <summary>Access control is the same on a server and through a client agent (acl 7, 9).</summary>
+[Essential]
 public sealed class AccessControlTests(GuardedCluster cluster) : IClassFixture<GuardedCluster>
 {
     [Feature("ACLs")]

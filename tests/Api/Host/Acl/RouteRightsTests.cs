@@ -6,6 +6,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Host.Acl;
 
 /// <summary>Every endpoint of a server that denies by default, without a token (acl 5, 7).</summary>
+[Essential]
 public sealed class RouteRightsTests
 {
     /// <summary>In everything that is stored, but for what a request has to name: that is called <c>named</c>.</summary>

@@ -59,14 +59,13 @@ public sealed class HealthAnswerTests
             """, ""), await RunAsync(agent, "service", "db"));
     }
 
-    [Theory]
-    [InlineData(404, "")]
-    [InlineData(500, "What proxies report is not known: Unexpected response code: 500 (busy)\n")]
-    public async Task Reports_that_cannot_be_read_are_named_unless_the_leader_is_older(int status, string error)
+    [Fact]
+    public async Task Reports_that_cannot_be_read_are_named()
     {
-        await using FakeAgent agent = new FakeAgent().Answer(Troubles, "busy", status).Answer(Live, Overview(""));
+        await using FakeAgent agent = new FakeAgent().Answer(Troubles, "busy", 500).Answer(Live, Overview(""));
 
-        Assert.Equal((0, "Nothing needs attention\n", error), await RunAsync(agent));
+        const string Error = "What proxies report is not known: Unexpected response code: 500 (busy)\n";
+        Assert.Equal((0, "Nothing needs attention\n", Error), await RunAsync(agent));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using static Praetor.Tests.Host.Proxies.MeshSteps;
 namespace Praetor.Tests.Host.Proxies;
 
 /// <summary>A proxy has the rights of its registration's token, although the agent's own tokens may do everything (mesh 14).</summary>
+[Essential]
 public sealed class ProxyRightsTests : IAsyncLifetime
 {
     private readonly NamedApp _app = new("app");

@@ -32,7 +32,7 @@ internal sealed class LiveEnvoy : IAsyncDisposable
     /// <summary>Where its next stream goes.</summary>
     public string Address { get; set; }
 
-    /// <summary>True to list its versions as if it had them from 0.5.0.</summary>
+    /// <summary>True to list its versions as if it had them from Consul.</summary>
     public bool HidesMarks { get; set; }
 
     public DeltaDiscoveryResponse[] Responses => Locked(_responses.ToArray);

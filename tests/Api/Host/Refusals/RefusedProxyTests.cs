@@ -111,7 +111,7 @@ public sealed class RefusedProxyTests
     }
 
     [Fact]
-    public async Task An_Envoy_of_the_last_release_serves_on_and_is_reported_without_protection()
+    public async Task An_Envoy_without_marks_serves_on_and_is_reported_without_protection()
     {
         await using GuardedMesh mesh = await StartAsync();
         mesh.Envoy.HidesMarks = true;

@@ -147,7 +147,7 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
     {
         await using TestServer server = await TestServer.StartAsync(new()
         {
-            FeatureLevel = FeatureLevel.Mesh,
+            FeatureLevel = FeatureLevel.Floor,
             Map = static (routes, _) =>
             {
                 CatalogEndpoints.Map(routes);

@@ -5,6 +5,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Host.Views;
 
 /// <summary>Reads that a client agent answers from its views (views 1, 2, 3, 4).</summary>
+[Essential]
 public sealed class ViewTests
 {
     private const string Web = "/v1/health/service/web";

@@ -30,7 +30,7 @@ internal sealed class AclServer : IAsyncDisposable
             Map = (routes, _) => new AclEndpoints("extend-cache", dataDirectory, () => Guid.Parse(Id(Interlocked.Increment(ref ids))), new LoginMethods(time ?? TimeProvider.System)).Map(routes),
         });
         AclPolicy management = AclBuiltIn.GlobalManagement;
-        await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode(), CancellationToken.None);
+        await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         await server.Runtime.ProposeAsync(new SetPolicy(AclPolicyRecord.Of(management), AclWrite.Put).Encode(), CancellationToken.None);
         return new AclServer(server);
     }

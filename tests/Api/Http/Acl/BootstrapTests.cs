@@ -127,7 +127,7 @@ public sealed class BootstrapTests : IDisposable
             Callers = new RuledCallers(new Dictionary<string, string>()),
             Map = static (routes, _) => new AclEndpoints("extend-cache", "", Guid.NewGuid, new LoginMethods(TimeProvider.System)).Map(routes),
         });
-        await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode(), CancellationToken.None);
+        await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         await SetUpAsync(server);
 
         Assert.Equal((403, "token does not exist: ACL not found"), await StatusAndBodyAsync("GET", "/v1/acl/token/self"));

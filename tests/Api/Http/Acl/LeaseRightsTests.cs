@@ -20,7 +20,7 @@ public sealed class LeaseRightsTests
     public async Task A_lease_needs_the_right_to_write_its_object_and_a_fence_to_read_its_lock(string target, string body, int status)
     {
         await using RealCallers callers = await RealCallers.StartAsync();
-        await callers.Server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Leases).Encode(), default);
+        await callers.Server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), default);
         await callers.AddPolicyAsync("app", """key "own" { policy = "write" } key "seen" { policy = "read" } service "web" { policy = "write" }""");
         await callers.AddPolicyAsync("nodes", """node_prefix "" { policy = "write" }""");
         await callers.AddTokenAsync("app", ["app"]);

@@ -41,7 +41,7 @@ public sealed class LiveRightsTests : IAsyncLifetime
                 new SessionEndpoints(TimeSpan.FromSeconds(10), Guid.NewGuid).Map(routes);
             },
         });
-        await ProposeAsync(new SetFeatureLevel(FeatureLevel.AccessControl));
+        await ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor));
         await AllowAsync(Everything);
         await ProposeAsync(new SetToken(new AclToken { AccessorId = Accessor, SecretId = "secret", PolicyIds = [PolicyId] }, AclWrite.Put));
         await ProposeAsync(new RegisterRequest { Node = new NodeRecord { Name = "n1", Address = "a", Datacenter = "dc1" } });

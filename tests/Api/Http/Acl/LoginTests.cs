@@ -12,7 +12,7 @@ public class LoginTests
     {
         AclServer server = await AclServer.StartAsync(time: new ManualTime());
         if (nameFormat.Length > 0)
-            await server.Server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Consul2).Encode(), CancellationToken.None);
+            await server.Server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         string method = JsonSerializer.Serialize(new
         {
             Name = "j",
@@ -84,19 +84,6 @@ public class LoginTests
         Reply reply = await server.Server.SendAsync("PUT", "/v1/acl/auth-method/j", stored.Replace("\"x\"", "\"${value.other}\""));
 
         Assert.StartsWith("Invalid Auth Method: TokenNameFormat is invalid: ", reply.Body, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_name_is_refused_while_an_older_server_remains()
-    {
-        var time = new ManualTime();
-        await using AclServer server = await AclServer.StartAsync(time: time);
-
-        Task<Reply> reply = server.Server.SendAsync("PUT", "/v1/acl/token", """{"Name":"n"}""");
-        for (; !reply.IsCompleted; await Task.Yield())
-            time.Advance(TimeSpan.FromMilliseconds(100));
-
-        Assert.Equal(FeatureLevel.Refusal(FeatureLevel.Consul2, FeatureLevel.AccessControl), (await reply).Body);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ internal sealed class RealCallers : IAsyncDisposable
             },
         });
         var callers = new RealCallers(server);
-        await callers.ApplyAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode());
+        await callers.ApplyAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode());
         return callers;
     }
 

@@ -52,7 +52,7 @@ public sealed class AgentServer : IAsyncDisposable
                 var options = new AgentOptions { NodeName = "n1", NodeId = "11111111-2222-3333-4444-555555555555", Address = "127.0.0.1" };
                 var catalog = new ServerCatalogAccess(services.Runtime);
                 agent = new LocalAgent(options, new AgentParts(catalog, new MemoryAgentStore(isPersistent: true), new CheckRunnerOptions(), time, new Random(1), NullLogger.Instance));
-                var facts = new ServerFacts { Release = "0.2.0+1a2b3c4d" };
+                var facts = new ServerFacts { Release = "1.2.3+1a2b3c4d" };
                 duties = new LeaderDuties(new LeaderDutyDependencies { Catalog = catalog, Members = () => [OwnMember.Lan(options, facts)], Term = () => services.Runtime.ReadyTerm }, time, NullLogger.Instance);
                 CatalogEndpoints.Map(routes);
                 HealthEndpoints.Map(routes);

@@ -10,7 +10,7 @@ public sealed class SelfTests
         "{\"Name\":\"n1\",\"Addr\":\"127.0.0.1\",\"Port\":8301,\"Tags\":{\"acls\":\"0\",\"build\":\"2.0.4:\",\"dc\":\"dc1\","
         + "\"feature_level\":\"9\",\"ft_fs\":\"1\",\"ft_lw\":\"1\",\"ft_si\":\"1\",\"ft_vw\":\"1\","
         + "\"id\":\"11111111-2222-3333-4444-555555555555\",\"port\":\"8300\","
-        + "\"praetor\":\"0.2.0+1a2b3c4d\",\"raft_vsn\":\"3\",\"role\":\"consul\",\"segment\":\"\",\"vsn\":\"2\",\"vsn_max\":\"3\","
+        + "\"praetor\":\"1.2.3+1a2b3c4d\",\"raft_vsn\":\"3\",\"role\":\"consul\",\"segment\":\"\",\"vsn\":\"2\",\"vsn_max\":\"3\","
         + "\"vsn_min\":\"2\",\"wan_join_port\":\"8302\"},\"Status\":1,\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2,"
         + "\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4}";
 

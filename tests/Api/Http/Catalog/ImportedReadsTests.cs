@@ -158,7 +158,7 @@ public sealed class ImportedReadsTests
     {
         TestServer server = await TestServer.StartAsync((options ?? new TestServerOptions()) with
         {
-            FeatureLevel = FeatureLevel.Federation,
+            FeatureLevel = FeatureLevel.Floor,
             Map = static (routes, _) =>
             {
                 CatalogEndpoints.Map(routes);

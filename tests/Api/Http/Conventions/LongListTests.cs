@@ -375,7 +375,7 @@ public sealed class LongListTests(LongListTests.Twins twins) : IClassFixture<Lon
             NodeCoordinate[] line = [.. Enumerable.Range(18, 6).Select(static n => new NodeCoordinate($"n{n}", CoordinateLine.At(n * n)))];
             await server.Runtime.ProposeAsync(new UpdateCoordinates(line).Encode(), CancellationToken.None);
             var gateway = new TerminatingGateway { Name = "out", Services = [new LinkedService { Name = "web" }] };
-            await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+            await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
             await server.Runtime.ProposeAsync(new SetEntry(EntryRecord.Of(gateway), 0).Encode(), CancellationToken.None);
             return server;
 

@@ -185,9 +185,6 @@ public sealed class SlowReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task An_agent_of_an_earlier_release_names_no_length() => Assert.Equal(200, await StatusOfCallAsync("1"));
-
-    [Fact]
     public async Task A_repeated_blocking_query_does_not_wait_again_and_has_no_old_headers()
     {
         Client first = Ask("/own");

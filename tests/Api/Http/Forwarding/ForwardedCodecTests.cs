@@ -35,6 +35,21 @@ public sealed class ForwardedCodecTests
         Assert.Equal("1,2", read.Headers.Find("X-Many"));
     }
 
+    [Theory]
+    [InlineData("/v1/kv/a?index=7&wait=60s", 60, 45, "/v1/kv/a?index=7&wait=15000000us")]
+    [InlineData("/v1/kv/a?wait=60s&index=7", 60, 70, "/v1/kv/a?index=7&wait=1us")]
+    [InlineData("/v1/kv/a?index=7", 300, 100, "/v1/kv/a?index=7&wait=200000000us")]
+    public void A_repeated_blocking_query_keeps_its_remaining_wait(string target, int waitSeconds, int waitedSeconds, string expected)
+    {
+        ReadOnlyMemory<byte> first = Request("GET", target, TestExchange.HeadersOf("X-Consul-Token: t"), []);
+        TimeSpan longest = RequestForwarder.LongestWait(TimeSpan.FromSeconds(waitSeconds));
+
+        ReadOnlyMemory<byte> repeated = RequestForwarder.ShortenWait(first, longest, TimeSpan.FromSeconds(waitedSeconds));
+
+        ForwardedRequest next = ForwardedCodec.ReadRequest(repeated);
+        Assert.Equal((expected, "t"), (next.Target, next.Headers.First("X-Consul-Token")));
+    }
+
     [Fact]
     public void An_answer_keeps_status_headers_and_body()
     {

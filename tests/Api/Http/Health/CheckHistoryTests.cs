@@ -15,7 +15,7 @@ public sealed class CheckHistoryTests
     {
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions
         {
-            FeatureLevel = FeatureLevel.History,
+            FeatureLevel = FeatureLevel.Floor,
             Map = static (routes, _) =>
             {
                 CatalogEndpoints.Map(routes);

@@ -12,7 +12,7 @@ public sealed class KvPastTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.History });
+        _server = await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.Floor });
         await _server.Runtime.ProposeAsync(new LimitHistory(1 << 20).Encode(), CancellationToken.None);
     }
 

@@ -27,7 +27,7 @@ public sealed class KvUndoTests : IAsyncLifetime
         });
         _server = await TestServer.StartAsync(new TestServerOptions
         {
-            FeatureLevel = FeatureLevel.History,
+            FeatureLevel = FeatureLevel.Floor,
             History = new HistoryOptions(MaxIndexes: MemoryIndexes),
             Callers = callers,
         });
@@ -77,26 +77,38 @@ public sealed class KvUndoTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_list_says_that_the_history_has_dropped_keys()
+    public async Task A_partial_list_says_that_the_history_has_dropped_keys()
     {
         await ForgetAsync();
         await LimitAsync(500);
 
-        Reply reply = await GetAsync($"shop/?recurse&at={_before}");
+        Reply reply = await GetAsync($"shop/?recurse&at={_before}&partial");
 
         Assert.Equal(("shop/db/port shop/z", "true"), (KeysOf(reply), reply.Header(Incomplete)));
         Assert.All(RowsOf(await GetAsync("shop/?deleted")), static row => Assert.True(row.GetProperty("Incomplete").GetBoolean()));
     }
 
     [Theory]
-    [InlineData("limit=10")]
-    [InlineData("after=shop/a")]
-    public async Task An_incomplete_list_has_no_pages(string page)
+    [InlineData("recurse")]
+    [InlineData("keys")]
+    [InlineData("recurse&limit=10")]
+    [InlineData("recurse&after=shop/a")]
+    public async Task A_list_that_may_lack_keys_is_gone(string form)
     {
         await ForgetAsync();
         await LimitAsync(500);
 
-        Assert.Equal(410, (await GetAsync($"shop/?recurse&at={_before}&{page}")).Status);
+        Assert.Equal(410, (await GetAsync($"shop/?{form}&at={_before}")).Status);
+    }
+
+    [Fact]
+    public async Task A_list_is_gone_if_one_of_its_keys_has_too_many_newer_versions()
+    {
+        for (int i = 0; i < 11; i++)
+            await PutAsync("shop/db/host", $"{i}");
+        await ForgetAsync();
+
+        Assert.Equal(410, (await GetAsync($"shop/?recurse&at={_before}")).Status);
     }
 
     [Theory]
@@ -108,7 +120,7 @@ public sealed class KvUndoTests : IAsyncLifetime
             await PutAsync("shop/db/host", $"{i}");
         await ForgetAsync();
 
-        Reply reply = await GetAsync($"shop/?recurse&at={_before}", token);
+        Reply reply = await GetAsync($"shop/?recurse&at={_before}&partial", token);
 
         Assert.Equal((keys, header), (KeysOf(reply), reply.Header(Incomplete)));
     }

@@ -20,7 +20,7 @@ public sealed class LargeValueTests
     private static readonly TestServerOptions s_options = new()
     {
         Http = new HttpOptions { KvMaxValueSizeBytes = 32 << 20 },
-        FeatureLevel = FeatureLevel.Leases,
+        FeatureLevel = FeatureLevel.Floor,
         History = new HistoryOptions(MaxIndexes: 1),
         Map = static (routes, _) => TxnEndpoints.Map(routes),
     };
@@ -145,17 +145,6 @@ public sealed class LargeValueTests
         Assert.Equal(403, (await server.PutAsync("/v1/kv/k", s_half + s_half)).Status);
         Assert.Equal(409, (await server.PutAsync("/v1/txn", Transaction())).Status);
         Assert.Equal(index, server.Runtime.Root.Index);
-    }
-
-    [Fact]
-    public async Task Beside_an_older_server_a_large_write_is_one_entry()
-    {
-        await using TestServer server = await TestServer.StartAsync(s_options with { FeatureLevel = FeatureLevel.Federation });
-        long index = server.Runtime.Root.Index;
-        await server.PutAsync("/v1/kv/k", s_half + s_half);
-        await server.PutAsync("/v1/txn", Transaction());
-
-        Assert.Equal(index + 2, server.Runtime.Root.Index);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class DiscoveryChainTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(new TestServerOptions
     {
-        FeatureLevel = FeatureLevel.Mesh,
+        FeatureLevel = FeatureLevel.Floor,
         Map = static (routes, _) =>
         {
             CatalogEndpoints.Map(routes);

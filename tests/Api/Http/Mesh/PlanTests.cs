@@ -21,7 +21,7 @@ public sealed class PlanTests : IAsyncLifetime
     {
         _server = await TestServer.StartAsync(new TestServerOptions
         {
-            FeatureLevel = FeatureLevel.Federation,
+            FeatureLevel = FeatureLevel.Floor,
             Http = new HttpOptions { JitterSeed = 1, FilterTime = TimeSpan.FromMilliseconds(200) },
             Map = static (routes, _) =>
             {
@@ -155,7 +155,7 @@ public sealed class PlanTests : IAsyncLifetime
     {
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions
         {
-            FeatureLevel = FeatureLevel.Mesh,
+            FeatureLevel = FeatureLevel.Floor,
             Http = new HttpOptions { JitterSeed = 1, HasAccessControl = true },
             Callers = new RuledCallers(new Dictionary<string, string>
             {
@@ -188,7 +188,7 @@ public sealed class PlanTests : IAsyncLifetime
     {
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions
         {
-            FeatureLevel = FeatureLevel.Mesh,
+            FeatureLevel = FeatureLevel.Floor,
             Http = new HttpOptions { JitterSeed = 1, HasAccessControl = true },
             Callers = new RuledCallers(new Dictionary<string, string>
             {

@@ -22,13 +22,6 @@ public sealed class ProxyTokenTests
             _mesh.Symptoms()[0]);
     }
 
-    [Fact]
-    public void Older_agents_still_get_a_refused_Envoy_as_an_outdated_one()
-    {
-        _mesh.Report(Db, "'Connected':false," + Refusal("None"));
-        Assert.Equal([SymptomKind.RefusedEnvoy, SymptomKind.OutdatedEnvoy], _mesh.Symptoms().Select(static each => each.Kind));
-    }
-
     [Theory]
     [InlineData("'InAgent':true", SymptomKind.RefusedAgentProxy)]
     [InlineData("", SymptomKind.RefusedProxyCommand)]

@@ -124,25 +124,6 @@ public sealed class ReceiptTests
         Assert.Equal("failing", _mesh.Explain().Verdict);
     }
 
-    [Theory]
-    [InlineData("", "failing")]
-    [InlineData(NoPlan, "unknown outdated")]
-    public void A_report_without_hashes_is_believed_unless_it_lacks_its_plan(string report, string verdict)
-    {
-        _mesh.Report(Db, report);
-        _mesh.Intend("deny");
-        Assert.Equal(verdict, _mesh.Explain().Verdict);
-    }
-
-    [Fact]
-    public void A_report_without_hashes_is_not_believed_once_its_token_is_gone()
-    {
-        _mesh.Report(Db, "", _mesh.NewToken("db"));
-        _mesh.DeleteToken("db");
-        _mesh.Intend("deny");
-        Assert.Equal("unknown end outdated", _mesh.Explain().Verdict);
-    }
-
     [Fact]
     public void A_proxy_that_is_behind_is_named_with_the_time()
     {

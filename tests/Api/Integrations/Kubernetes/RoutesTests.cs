@@ -12,7 +12,7 @@ public class RoutesTests
     private const string OfPod = "10.0.0.1 pod web--shop", OfAccount = "10.96.0.5:80 account web--shop";
     private const string OfService = "10.96.0.5:80 service shop/web:80";
 
-    private readonly SyncModel _model = new(new() { Routing = MeshRouting.Kubernetes });
+    private readonly SyncModel _model = new(new() { HasMesh = true });
     private readonly SortedDictionary<string, ServiceRecord> _catalog = new(StringComparer.Ordinal);
 
     public RoutesTests() => _model.Hold([], []);
@@ -74,7 +74,7 @@ public class RoutesTests
     }
 
     [Fact]
-    public void Callers_of_an_older_mesh_get_routes_only_after_all_pods_are_prepared()
+    public void Callers_of_a_mesh_that_routed_by_accounts_get_routes_only_after_all_pods_are_prepared()
     {
         _model.Hold([OldSidecar], []);
         Begin();
@@ -96,11 +96,11 @@ public class RoutesTests
     }
 
     [Fact]
-    public void On_the_way_back_to_accounts_callers_leave_the_routes_first()
+    public void When_the_mesh_is_switched_off_callers_leave_the_routes_first()
     {
         Begin();
         Write();
-        var back = new SyncModel(new() { Routing = MeshRouting.Accounts });
+        var back = new SyncModel(new());
 
         back.Hold([.. _catalog.Values], []);
 
@@ -165,21 +165,6 @@ public class RoutesTests
         Begin(Kube.Pod(spec: Transparent).Replace(usual, odd));
 
         Assert.Contains(problem, Assert.Single(_model.Problems()));
-    }
-
-    [Theory]
-    [InlineData(MeshRouting.Unset, "", false, MeshRouting.Kubernetes)]
-    [InlineData(MeshRouting.Unset, "", true, MeshRouting.Accounts)]
-    [InlineData(MeshRouting.Unset, "sidecar", false, MeshRouting.Accounts)]
-    [InlineData(MeshRouting.Unset, "sidecar route", true, MeshRouting.Kubernetes)]
-    [InlineData(MeshRouting.Kubernetes, "sidecar", true, MeshRouting.Kubernetes)]
-    [InlineData(MeshRouting.Accounts, "route", false, MeshRouting.Accounts)]
-    public void A_mesh_keeps_its_routing_unless_another_is_set(MeshRouting set, string held, bool hasOlderLogin, MeshRouting expected)
-    {
-        ServiceRecord[] instances = [.. held.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(kind => kind == "sidecar" ? OldSidecar : new() { Id = RouteTexts.Complete, Name = RouteTexts.Service })];
-
-        Assert.Equal(expected, MeshRoutings.Of(new() { Routing = set, IsMeshOlder = () => hasOlderLogin }, instances));
     }
 
     private static string Endpoint(string address, string uid) =>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Integrations.Kubernetes;
+using Praetor.Core.Mesh.Plans.Pods;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Integrations.Kubernetes;
@@ -42,7 +43,7 @@ public class SyncedPodTests
     {
         SyncModel model = Model(Kube.Pod(account: account, space: space));
 
-        Assert.Empty(model.NextChanges(9));
+        Assert.Empty(Write(model));
         Assert.Contains("cannot start", Assert.Single(model.Problems()));
     }
 
@@ -95,28 +96,19 @@ public class SyncedPodTests
         Assert.Equal(mode, SidecarOf(Kube.Pod("transparent-proxy=false", spec: spec)).Service.Proxy!.Mode);
 
     [Theory]
-    [InlineData("connect-inject=true", "10.96.0.2", "only the Service web leads here")]
-    [InlineData("kubernetes-service=admin", "10.96.0.1", "only the Service admin leads here")]
-    [InlineData("kubernetes-service=none", null, "no Service of that name")]
-    [InlineData("enable-metrics=true", "10.96.0.2", "consul.hashicorp.com/enable-metrics has no effect")]
-    public void One_of_two_Services_leads_to_the_pod_and_a_note_says_so(string annotation, string? address, string note)
+    [InlineData("connect-inject=true", "10.96.0.2")]
+    [InlineData("kubernetes-service=admin", "10.96.0.1")]
+    [InlineData("kubernetes-service=none", null)]
+    public void One_of_two_Services_has_the_main_port(string annotation, string? address)
     {
         SyncedInstance sidecar = SidecarOf(Kube.Pod(annotation), Kube.Front("admin", "10.96.0.1"), Kube.Front("web", "10.96.0.2"));
 
         Assert.Equal((CheckStatus.Passing, address), (sidecar.Status, sidecar.Service.TaggedAddresses?["virtual"].Address));
-        Assert.Contains(note, sidecar.Service.Meta![SyncedPod.NoteKey]);
     }
 
     [Fact]
-    public void Two_Services_whose_pods_have_one_account_are_a_problem()
-    {
-        SyncModel model = Model(Kube.Pod(), Kube.Front("cart"), Kube.Front("pay").Replace("\"a\"", "\"b\""));
-        Assert.Empty(model.Problems());
-
-        model.Take(KubePod.Read(JsonElement.Parse(Kube.Pod().Replace("\"a\"", "\"b\"").Replace("p1", "p2"))), isGone: false);
-
-        Assert.StartsWith("the Services shop/cart and shop/pay get each other's calls", Assert.Single(model.Problems()));
-    }
+    public void An_annotation_without_effect_gets_a_note() => Assert.Contains(
+        "consul.hashicorp.com/enable-metrics has no effect", SidecarOf(Kube.Pod("enable-metrics=true")).Service.Meta![SyncedPod.NoteKey]);
 
     [Fact]
     public void A_transparent_pod_cannot_run_as_the_user_of_its_sidecar()
@@ -136,11 +128,11 @@ public class SyncedPodTests
     public void The_entry_follows_its_Service(bool isGone, string? address)
     {
         SyncModel model = Model(Kube.Pod(), Kube.Front("web"));
-        model.NextChanges(9).ForEach(model.Written);
+        Write(model);
 
         model.Take(KubeService.Read(JsonElement.Parse(Kube.Front("web", "10.96.0.9"))), isGone);
 
-        ServiceRecord sidecar = model.NextChanges(9).Single(change => change.Instance.Service.Proxy is not null).Instance.Service;
+        ServiceRecord sidecar = Write(model).Single(change => change.Instance.Service.Proxy is not null).Instance.Service;
         Assert.Equal(address, sidecar.TaggedAddresses?["virtual"].Address);
     }
 
@@ -151,26 +143,39 @@ public class SyncedPodTests
 
         model.Hold([new() { Id = "web--shop-sidecar-proxy.p1", Name = "other--bank" }], []);
 
-        Assert.Equal(["web--shop.p1", "web--shop-sidecar-proxy.p1"], model.NextChanges(9).Select(change => change.Instance.Service.Id));
+        Assert.Equal(["web--shop.p1", "web--shop-sidecar-proxy.p1"], Write(model).Select(change => change.Instance.Service.Id));
     }
 
     [Fact]
     public void A_pod_that_has_ended_loses_both_instances()
     {
         SyncModel model = Model(Kube.Pod());
-        model.NextChanges(9).ForEach(model.Written);
+        Write(model);
 
         model.Take(KubePod.Read(JsonElement.Parse(Kube.Pod())), isGone: true);
 
-        Assert.Equal([SyncStep.Delete, SyncStep.Delete], model.NextChanges(9).Select(change => change.Step));
+        Assert.Equal([SyncStep.Delete, SyncStep.Delete], Write(model).Select(change => change.Step));
     }
 
     private static SyncedInstance SidecarOf(string pod, params string[] services) =>
-        Model(pod, services).NextChanges(9).Single(change => change.Instance.Service.Proxy is not null).Instance;
+        Write(Model(pod, services)).Single(change => change.Instance.Service.Proxy is not null).Instance;
+
+    /// <summary>Writes all changes, and returns those that are no routes.</summary>
+    private static List<SyncChange> Write(SyncModel model)
+    {
+        List<SyncChange> written = [];
+        while (model.NextChanges(9) is [_, ..] changes)
+        {
+            changes.ForEach(model.Written);
+            written.AddRange(changes.Where(static change => change.Name != RouteTexts.Service));
+        }
+
+        return written;
+    }
 
     private static SyncModel Model(string pod, params string[] services)
     {
-        var model = new SyncModel(new());
+        var model = new SyncModel(new() { HasMesh = true });
         model.Take(KubePod.Read(JsonElement.Parse(pod)), isGone: false);
         foreach (string service in services)
             model.Take(KubeService.Read(JsonElement.Parse(service)), isGone: false);

@@ -34,7 +34,7 @@ internal sealed class VaultMesh : IAsyncDisposable
     public static async Task<VaultMesh> StartAsync()
     {
         MeshServer server = await MeshServer.StartAsync(isSetUp: false);
-        await server.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        await server.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         var mesh = new VaultMesh(server, await FakeVault.StartAsync(server.Time));
         mesh.Restart();
         return mesh;

@@ -23,7 +23,7 @@ public sealed class ApiGatewayPlanTests
     }
 
     [Fact]
-    public void Inverted_matches_and_tls_use_fields_that_older_proxies_know()
+    public void Inverted_matches_and_tls_use_the_plain_fields_of_a_plan()
     {
         string plan = MeshState.Json(Plan("'TLS':{'Enabled':true},", route:
             "'Rules':[{'Matches':[{'Headers':[{'Name':'a','Match':'exact','Value':'1','Invert':true}]}],'Services':[{'Name':'web'}]}]"));

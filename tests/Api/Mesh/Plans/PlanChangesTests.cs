@@ -60,7 +60,7 @@ public sealed class PlanChangesTests
 
     [Slow]
     [Fact]
-    public void A_copy_equals_the_plan_after_random_changes_also_from_servers_that_are_older_or_do_not_know_its_version()
+    public void A_copy_equals_the_plan_after_random_changes_also_from_servers_that_do_not_know_its_version()
     {
         var random = new Random(1);
         PlannedProxy? held = null;
@@ -80,10 +80,10 @@ public sealed class PlanChangesTests
                 _mesh.Write($$"""{"Kind":"service-resolver","Name":"pay","Failover":{"*":{"Service":"{{spare}}"} } }""");
             PlannedProxy next = (held ?? _first).At(_mesh.Root);
             string expected = MeshState.Json(_mesh.Plan("web-21000"));
-            byte[] answer = round % 17 == 16 ? Encoding.UTF8.GetBytes(expected) : Changes(next, round % 7 == 0 ? null : held);
+            byte[] answer = Changes(next, round % 7 == 0 ? null : held);
 
             Assert.Equal(expected, MeshState.Json(_copy.Apply(answer)));
-            held = _copy.Version.Length > 0 ? next : null;
+            held = next;
         }
     }
 

@@ -20,7 +20,7 @@ public sealed class LoneDatacenterTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.Federation });
+        _server = await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.Floor });
         var federation = new Federation("dc1", new WanView(static () => [], static () => new Dictionary<string, double>()), new MemoryNetwork().Of("s1"), TimeSpan.Zero, seed: 1, _time, NullLogger.Instance);
         var rounds = new ReplicationRounds(new ReplicaHost(_server.Runtime), federation, _time, NullLogger.Instance);
         _keys = new KeyReplication(() => _rules, _server.Runtime, federation, rounds, static () => "", _time, NullLogger.Instance);

@@ -66,25 +66,6 @@ public sealed class ReplicationRunTests
     }
 
     [Fact]
-    public async Task An_entry_with_a_newer_field_is_copied_only_when_all_servers_know_it()
-    {
-        await using Datacenter primary = await Datacenter.StartAsync();
-        await using Datacenter second = await Datacenter.StartAsync(FeatureLevel.Consul2 - 1);
-        using var wire = new Wire(primary);
-        byte[] document = """{"Kind":"service-defaults","Name":"a","MaxRequestHeadersKB":96}"""u8.ToArray();
-        var newer = new SetEntry(new EntryRecord("service-defaults", "a", document), primary.Host.Root.ConfigEntries.Index);
-        await primary.Host.WriteAsync(newer.Encode(), CancellationToken.None);
-        await primary.PutAsync("b", "");
-
-        second.Copy(wire);
-
-        await UntilAsync(() => second.Host.Root.ConfigEntries.Find("service-defaults", "b") is not null);
-        Assert.Null(second.Host.Root.ConfigEntries.Find("service-defaults", "a"));
-        await second.Host.WriteAsync(new SetFeatureLevel(FeatureLevel.Consul2).Encode(), CancellationToken.None);
-        await UntilAsync(() => second.Content == primary.Content);
-    }
-
-    [Fact]
     public async Task After_the_first_round_a_change_costs_its_own_records()
     {
         await using Datacenter primary = await Datacenter.StartAsync();
@@ -195,12 +176,12 @@ public sealed class ReplicationRunTests
         public string Content => string.Join('\n', server.Root.Acl.Policies.All().Select(static policy => $"{policy.Id} {policy.Name} {policy.Rules}")
             .Concat(server.Root.ConfigEntries.All().Select(static entry => $"{entry.Kind}/{entry.Name} {System.Text.Encoding.UTF8.GetString(entry.Document.Span)}")).Order(StringComparer.Ordinal));
 
-        public static async Task<Datacenter> StartAsync(int level = FeatureLevel.Supported)
+        public static async Task<Datacenter> StartAsync()
         {
             var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
             var server = ServerRuntime.Start(new ServerOptions { ServerId = Guid.NewGuid().ToString(), RpcAddress = "127.0.0.1:8300", Bootstrap = true }, stores, TimeProvider.System, NullLogger.Instance);
             Assert.True(await server.WaitForLeaderAsync(TimeSpan.FromSeconds(30), CancellationToken.None));
-            await server.ProposeAsync(new SetFeatureLevel(level).Encode(), CancellationToken.None);
+            await server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Supported).Encode(), CancellationToken.None);
             return new Datacenter(server);
         }
 

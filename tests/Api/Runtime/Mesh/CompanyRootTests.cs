@@ -133,7 +133,7 @@ public sealed class CompanyRootTests : IAsyncLifetime
     {
         MeshServer mesh = await MeshServer.StartAsync(isSetUp: false);
         mesh.Time.Advance(DateTimeOffset.UtcNow.AddMinutes(-1) - mesh.Time.GetUtcNow());
-        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         if (isSetUp)
             await mesh.Authority.StartAsync();
         return mesh;

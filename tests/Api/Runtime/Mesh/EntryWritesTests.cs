@@ -25,7 +25,7 @@ public sealed class EntryWritesTests : IAsyncLifetime
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "127.0.0.1:8300", Bootstrap = true };
         _server = ServerRuntime.Start(options, new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()), TimeProvider.System, NullLogger.Instance);
         Assert.True(await _server.WaitForLeaderAsync(TimeSpan.FromSeconds(30), CancellationToken.None));
-        await _server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Federation).Encode(), CancellationToken.None);
+        await _server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         _writes = new EntryWrites(_server);
     }
 
@@ -45,13 +45,6 @@ public sealed class EntryWritesTests : IAsyncLifetime
             return EntryChange.Set(Entry($$"""{"Kind":"service-intentions","Name":"web","Sources":[{{sources}}{"Name":"s{{number}}","Action":"allow"}]}"""));
         }
     }
-
-    [Theory]
-    [InlineData("""{"Kind":"service-defaults","Name":"web","RateLimits":{"InstanceLevel":{"RequestsPerSecond":1}}}""")]
-    [InlineData("""{"Kind":"api-gateway","Name":"door","Listeners":[{"Name":"a","Port":80,"Protocol":"http","Default":{"JWT":{"Providers":[{"Name":"p"}]}}}]}""")]
-    [InlineData("""{"Kind":"http-route","Name":"r","Rules":[{"Filters":{"JWT":{"Providers":[{"Name":"p"}]}}}]}""")]
-    public async Task A_protection_that_an_older_server_would_ignore_is_refused(string entry) => Assert.Equal(
-        FeatureLevel.Refusal(FeatureLevel.Leases, FeatureLevel.Federation), (await _writes.ApplyAsync(_ => EntryChange.Set(Entry(entry)), null)).Refusal);
 
     [Fact]
     public async Task An_entry_that_contradicts_others_is_refused() => Assert.Equal(

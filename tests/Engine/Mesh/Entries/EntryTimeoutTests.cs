@@ -30,14 +30,4 @@ public sealed class EntryTimeoutTests
         var route = (HttpRoute)EntryTexts.Read(EntryTexts.Document("http-route", members), source);
         Assert.Equal(expected, route.Rules![0].Filters!.TimeoutFilter!.RequestTimeoutNs);
     }
-
-    [Theory]
-    [InlineData("'0s'", DocumentSource.Client, FeatureLevel.Consul2)]
-    [InlineData("'9s'", DocumentSource.Client, 0)]
-    [InlineData("0", DocumentSource.State, 0)]
-    public void Only_a_resolver_without_a_limit_needs_new_servers(string given, DocumentSource source, int level)
-    {
-        ConfigEntry entry = EntryTexts.Read(EntryTexts.Document("service-resolver", $"'Name':'db','RequestTimeout':{given}"), source);
-        Assert.Equal(level, entry.Level);
-    }
 }

@@ -21,34 +21,10 @@ public sealed class NewerFieldsTests
     [InlineData("http-route", Service + "}]}]", Service + ",'Weight':0,'TLS':{},'Limits':{},'Filters':{'ExtProc':null}}]}]")]
     [InlineData("tcp-route", "'Services':[{'Name':'a'}]", "'Services':[{'Name':'a','TLS':null,'Limits':{'MaxConnections':0}}]")]
     [InlineData("service-defaults", "'Protocol':''", "'MaxRequestHeadersKB':null")]
-    public void An_empty_form_changes_nothing_and_needs_no_level(string kind, string without, string with)
+    public void An_empty_form_changes_nothing(string kind, string without, string with)
     {
         Assert.Equal(Stored(Named(kind, without)), Stored(Named(kind, with)));
-        Assert.Equal(0, Read(Named(kind, with)).Level);
     }
-
-    [Theory]
-    [InlineData("api-gateway", "'TLS':{'Enabled':true}," + Listener)]
-    [InlineData("api-gateway", "'Defaults':{'MaxConnections':1}," + Listener)]
-    [InlineData("api-gateway", Open + ",'MaxRequestHeadersKB':96}]")]
-    [InlineData("api-gateway", Open + ",'Hostname':'*.example.com:8080'}]")]
-    [InlineData("api-gateway", Open + ",'TLS':{'SDS':{'ClusterName':'c','CertResource':'r'}}}]")]
-    [InlineData("api-gateway", "'Listeners':[{'Name':'a','Port':80,'Protocol':'grpc'}]")]
-    [InlineData("api-gateway", "'Listeners':[{'Name':'a','Port':80,'Protocol':'HTTP2'}]")]
-    [InlineData("http-route", Header + ",'Invert':true}]}]}]")]
-    [InlineData("http-route", Service + ",'Weight':0},{'Name':'b'}]}]")]
-    [InlineData("http-route", Service + ",'Limits':{'PassiveHealthCheck':{}}}]}]")]
-    [InlineData("http-route", "'Hostnames':['example.com:8080']")]
-    [InlineData("tcp-route", "'Services':[{'Name':'a','TLS':{'SDS':{'CertResource':'r'}}}]")]
-    [InlineData("service-defaults", "'MaxRequestHeadersKB':96")]
-    [InlineData("service-defaults", "'UpstreamConfig':{'Defaults':{'PassiveHealthCheck':{'Consecutive5xx':2}}}")]
-    [InlineData("ingress-gateway", "'Defaults':{'PassiveHealthCheck':{'ConsecutiveGatewayFailure':2}}")]
-    public void What_an_older_server_would_ignore_needs_the_level(string kind, string members) =>
-        Assert.Equal(FeatureLevel.Consul2, Read(Stored(Named(kind, members))).Level);
-
-    [Fact]
-    public void Curves_need_the_level() =>
-        Assert.Equal(FeatureLevel.Consul2, Read(Stored(Document("mesh", "'TLS':{'Outgoing':{'ecdh_curves':['X25519']}}"))).Level);
 
     [Theory]
     [InlineData("{'Weight':0},{'Weight':3}", "0 3")]

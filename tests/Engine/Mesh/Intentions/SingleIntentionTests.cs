@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Praetor.Core.Json;
 using Praetor.Core.Memory;
@@ -25,10 +26,10 @@ public sealed class SingleIntentionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Random_edits_give_the_entries_refusals_and_wakes_of_the_level_before(bool hasIds)
+    public void Random_edits_give_the_entries_refusals_and_wakes_of_whole_writes(bool hasIds)
     {
         var random = new Random(1);
-        (StateHarness whole, StateHarness single) = (Filled(60, hasIds, FeatureLevel.Leases), Filled(60, hasIds));
+        (StateHarness whole, StateHarness single) = (Filled(60, hasIds), Filled(60, hasIds));
         string[] bodies =
         [
             Allow,
@@ -54,6 +55,7 @@ public sealed class SingleIntentionTests
             };
             commands += edit(single.Root).Command is null ? 0 : 1;
 
+            ReadWhole(whole.Root.ConfigEntries.Find("service-intentions", "db")!);
             Assert.Null(edit(whole.Root).Command);
             Assert.Equal(Apply(whole, edit), Apply(single, edit));
             Assert.Equal(Seen(whole.Root, name, $"id{number}"), Seen(single.Root, name, $"id{number}"));
@@ -157,10 +159,9 @@ public sealed class SingleIntentionTests
     }
 
     /// <summary>A state in which <c>db</c> has this many sources. Without ids, it also has three of a peer.</summary>
-    private static StateHarness Filled(int count, bool hasIds, int level = FeatureLevel.SingleIntentions)
+    private static StateHarness Filled(int count, bool hasIds)
     {
         var state = new StateHarness();
-        state.Apply(new SetFeatureLevel(level).Encode());
         state.Write("""{"Kind":"service-defaults","Name":"db","Protocol":"http"}""");
         IEnumerable<string> sources = Enumerable.Range(0, count)
             .Select(i => $$"""{"Name":"s{{i}}","Action":"allow","LegacyID":"{{(hasIds ? $"id{i}" : "")}}"}""")
@@ -168,6 +169,13 @@ public sealed class SingleIntentionTests
         state.Write($$"""{"Kind":"service-intentions","Name":"db","Meta":{"a":"b"},"Sources":[{{string.Join(',', sources)}}]}""");
         return state;
     }
+
+    /// <summary>Gives a long entry the form of a short one, which is always written whole.</summary>
+    private static void ReadWhole(EntryRecord record) =>
+        EntryOf(record) = EntryKinds.Read(new GoJsonReader(record.Document.Span).ReadAny(), DocumentSource.State, out _);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_entry")]
+    private static extern ref ConfigEntry? EntryOf(EntryRecord record);
 
     /// <summary>Validates and applies an edit. Returns its refusal, or the topics that it wakes.</summary>
     private static string Apply(StateHarness state, Func<StateRoot, IntentionEdit> make)

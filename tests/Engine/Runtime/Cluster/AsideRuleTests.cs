@@ -17,7 +17,6 @@ public sealed class AsideRuleTests
     [InlineData("current current lagging lagging", false, false)]
     [InlineData("current silent", false, true)]
     [InlineData("silent silent", false, true)]
-    [InlineData("old old", false, true)]
     [InlineData("leaderless", false, false)]
     public void A_server_that_is_behind_stands_aside_unless_most_may_be(string others, bool withBacklog, bool withoutEntries)
     {
@@ -33,14 +32,6 @@ public sealed class AsideRuleTests
     [Fact]
     public void A_server_that_is_cut_off_from_all_goes_on_answering_stale_reads() =>
         Assert.False(AsideRule.StandsAside(new LeaderContact(false, 60_000), isAside: false, hasBacklog: false, Answers("silent silent")));
-
-    [Fact]
-    public void The_answer_of_an_older_release_proves_no_age()
-    {
-        var reader = new FieldReader(FieldWriter.ToBytes(static writer => s_behind.Write(writer)));
-
-        Assert.Equal(new LeaderAnswer(s_behind, CountsApplied: false), LeaderAnswer.Read(ref reader));
-    }
 
     [Theory]
     [InlineData(4999, false, false)]
@@ -65,7 +56,6 @@ public sealed class AsideRuleTests
         "current" => new LeaderAnswer(new LeaderContact(true, 100)),
         "lagging" => new LeaderAnswer(new LeaderContact(true, 3000)),
         "leaderless" => new LeaderAnswer(new LeaderContact(false, 1200)),
-        "old" => new LeaderAnswer(new LeaderContact(true, 100), CountsApplied: false),
         _ => null,
     };
 }

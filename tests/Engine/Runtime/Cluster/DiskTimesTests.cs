@@ -24,10 +24,9 @@ public sealed class DiskTimesTests : IAsyncDisposable
         _network.Join("slow", new Server(Measured(38)));
         _network.Join("leader", new Server(Measured(1), Measured(7)));
         _network.Join("diskless", new Server(null));
-        _network.Join("old", new Server(Measured(1)));
         _network.Join("deposed", new Server(Measured(1), Measured(7), isCandidate: true));
         _network.Join("idle", new Server(null, isCandidate: true));
-        Member[] members = [Member("deposed"), Member("idle"), Member("slow"), Member("leader"), Member("diskless"), Member("silent"), Member("old", level: 0)];
+        Member[] members = [Member("deposed"), Member("idle"), Member("slow"), Member("leader"), Member("diskless"), Member("silent")];
         _disks = new DiskTimes(Measured(0.5), "own", new ServerDirectory(() => members), _network.Of("own"), _time);
         _running = _disks.RunAsync(_stop.Token);
     }
@@ -69,14 +68,6 @@ public sealed class DiskTimesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_server_of_an_older_release_is_not_asked()
-    {
-        await UntilKnownAsync("slow");
-
-        Assert.Null(_disks.Of("old"));
-    }
-
-    [Fact]
     public async Task What_a_server_said_before_it_fell_silent_is_forgotten()
     {
         await UntilKnownAsync("slow");
@@ -97,13 +88,13 @@ public sealed class DiskTimesTests : IAsyncDisposable
         return syncs;
     }
 
-    private static Member Member(string id, int level = FeatureLevel.Supported) => new()
+    private static Member Member(string id) => new()
     {
         Name = id,
         Addr = "127.0.0.2",
         Port = 8301,
         Status = MemberStatus.Alive,
-        Tags = new SortedList<string, string>(StringComparer.Ordinal) { ["role"] = "consul", ["id"] = id, ["port"] = "8300", ["vsn"] = "2", ["build"] = "1.21.4:", [FeatureLevel.Tag] = $"{level}" },
+        Tags = new SortedList<string, string>(StringComparer.Ordinal) { ["role"] = "consul", ["id"] = id, ["port"] = "8300", ["vsn"] = "2", ["build"] = "1.21.4:" },
     };
 
     /// <summary>A server that is asked for its disk alone.</summary>

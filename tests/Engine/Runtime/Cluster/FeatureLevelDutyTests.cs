@@ -69,7 +69,7 @@ public sealed class FeatureLevelDutyTests : IAsyncDisposable
 
         Assert.Null(await _leader.RemoveServerAsync("old", CancellationToken.None));
 
-        await AgentHarness.UntilAsync(() => _leader.Root.FeatureLevel == FeatureLevel.Usual, "the level does not rise");
+        await AgentHarness.UntilAsync(() => _leader.Root.FeatureLevel == FeatureLevel.Supported, "the level does not rise");
     }
 
     [Slow]
@@ -93,7 +93,7 @@ public sealed class FeatureLevelDutyTests : IAsyncDisposable
     private async Task<FeatureLevelDuty> RunAsync()
     {
         await AgentHarness.UntilAsync(() => _leader.IsReadyLeader, "no leader");
-        var duty = new FeatureLevelDuty(_leader, new ServerDirectory(() => _members), "new", _time, NullLogger.Instance);
+        var duty = new FeatureLevelDuty(_leader, new ServerDirectory(() => _members), "new", _time, NullLogger.Instance) { Floor = 0 };
         _ = duty.RunAsync(_stop.Token);
         await duty.RaiseAsync();
         return duty;

@@ -47,16 +47,13 @@ public sealed class HistoryDutyTests
     }
 
     [Fact]
-    public async Task Writes_do_not_wait_for_a_server_without_the_level_and_leave_versions_as_soon_as_it_is_in_force()
+    public async Task The_floor_of_the_feature_level_precedes_the_first_write_beside_a_server_that_gossip_does_not_know()
     {
-        await using ServerRuntime server = Start(MaxBytes, new ServerMember("old", "127.0.0.2:8300", IsVoter: false));
-        await WriteThreeValuesAsync(server);
-        Assert.Equal((0, 0L), (server.Root.FeatureLevel, server.Root.History.MaxBytes));
+        await using ServerRuntime server = Start(maxBytes: 0, new ServerMember("dead", "127.0.0.2:8300", IsVoter: false));
 
-        await server.ProposeAsync(new SetFeatureLevel(FeatureLevel.History).Encode(), CancellationToken.None);
         await WriteThreeValuesAsync(server);
 
-        Assert.Equal(3, server.Root.History.OfKey("k"u8).Count());
+        Assert.Equal(FeatureLevel.Floor, server.Root.FeatureLevel);
     }
 
     private static ServerRuntime Start(long maxBytes, params ServerMember[] others)
@@ -70,8 +67,8 @@ public sealed class HistoryDutyTests
         };
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         ServerRuntime server = ServerRuntime.Start(options, stores, TimeProvider.System, NullLogger.Instance);
-        var levels = new FeatureLevelDuty(server, new ServerDirectory(static () => []), "new", TimeProvider.System, NullLogger.Instance);
-        new HistoryDuty(server, maxBytes, TimeProvider.System, NullLogger.Instance).PrecedeWrites(levels);
+        new FeatureLevelDuty(server, new ServerDirectory(static () => []), "new", TimeProvider.System, NullLogger.Instance).PrecedeWrites();
+        new HistoryDuty(server, maxBytes, TimeProvider.System, NullLogger.Instance).PrecedeWrites();
         return server;
     }
 

@@ -57,7 +57,7 @@ public sealed class LinkProbesTests
     }
 
     [Fact]
-    public async Task A_server_of_the_last_release_can_be_called_and_is_no_witness()
+    public async Task A_server_that_refuses_the_probe_can_be_called_and_is_no_witness()
     {
         _network.Join("old", new Probed(static (_, _, _) => throw new ServerErrorException("the method is not known")));
 

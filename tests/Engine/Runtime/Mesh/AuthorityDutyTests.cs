@@ -14,7 +14,7 @@ public sealed class AuthorityDutyTests
     public async Task A_provider_that_does_not_work_is_tried_again_with_growing_pauses()
     {
         await using MeshServer mesh = await MeshServer.StartAsync(isSetUp: false);
-        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         var log = new RecordedLog();
         using var stop = new CancellationTokenSource();
         Task running = new AuthorityDuty(mesh.Server, mesh.Authority.Control, new AuthorityConfiguration("aws-pca", "{}"u8.ToArray()), mesh.Time, log).RunAsync(stop.Token);
@@ -29,7 +29,7 @@ public sealed class AuthorityDutyTests
     public async Task A_secondary_logs_an_error_only_after_half_a_minute_without_the_primary()
     {
         await using MeshServer mesh = await MeshServer.StartAsync(isSetUp: false);
-        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Floor).Encode(), CancellationToken.None);
         var log = new RecordedLog();
         using var stop = new CancellationTokenSource();
         using var serials = new SerialNumbers(mesh.Server);

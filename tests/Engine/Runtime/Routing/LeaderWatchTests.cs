@@ -25,12 +25,10 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
 
     public void Dispose() => _stopping.Cancel();
 
-    [Theory]
-    [InlineData(DatacenterServer.LeaderWatchTag)]
-    [InlineData("older")]
-    public async Task A_read_is_repeated_at_a_server_that_has_a_leader(string tag)
+    [Fact]
+    public async Task A_read_is_repeated_at_a_server_that_has_a_leader()
     {
-        ServerRouter router = RouterOf(tag);
+        ServerRouter router = RouterOf();
         Task<ReadOnlyMemory<byte>> read = AskAsync(router, isRead: true);
         _cut = (await _requests.NextAsync()).To.Id;
 
@@ -48,7 +46,7 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
     [InlineData(true)]
     public async Task A_write_is_repeated_only_if_its_server_says_that_it_was_not_proposed(bool wasProposed)
     {
-        ServerRouter router = RouterOf(DatacenterServer.LeaderWatchTag);
+        ServerRouter router = RouterOf();
         Task<ReadOnlyMemory<byte>> write = AskAsync(router, isRead: false);
         (ServerAddress first, TaskCompletionSource<ReadOnlyMemory<byte>> answer) = await _requests.NextAsync();
         _cut = first.Id;
@@ -70,7 +68,7 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
     [Fact]
     public async Task A_streamed_write_stays_at_its_server_and_a_streamed_read_ends()
     {
-        ServerRouter router = RouterOf(DatacenterServer.LeaderWatchTag);
+        ServerRouter router = RouterOf();
         var answered = new TaskCompletionSource();
         _requests.StreamEnd = answered.Task;
         using var archive = new MemoryStream();
@@ -89,7 +87,7 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
     [Fact]
     public async Task A_shuffle_does_not_lead_to_a_server_without_a_leader()
     {
-        ServerRouter router = RouterOf(DatacenterServer.LeaderWatchTag);
+        ServerRouter router = RouterOf();
         _cut = router.Living()[1].Id;
         Watch(router);
 
@@ -128,7 +126,7 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
         router.AskAsync(ServerMethod.Http, default, isRead, TimeSpan.Zero, TimeSpan.FromSeconds(60), CancellationToken.None).AsTask();
 
     private void Watch(ServerRouter router) =>
-        _ = new LeaderWatch(router, this, (to, _, _) => new(to.Id != _cut), _time, NullLogger.Instance).RunAsync(_stopping.Token);
+        _ = new LeaderWatch(router, this, _time, NullLogger.Instance).RunAsync(_stopping.Token);
 
     /// <summary>The next request, after the pause before it.</summary>
     private async Task<(ServerAddress To, TaskCompletionSource<ReadOnlyMemory<byte>> Answer)> NextAsync()
@@ -142,7 +140,7 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
         return await next;
     }
 
-    private ServerRouter RouterOf(string tag)
+    private ServerRouter RouterOf()
     {
         Member[] members = [.. Enumerable.Range(1, 3).Select(number => new Member
         {
@@ -156,7 +154,6 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
                 ["port"] = "8300",
                 ["vsn"] = "2",
                 ["build"] = "1.21.4",
-                [tag] = "1",
             },
         })];
         return new ServerRouter(new ServerDirectory(() => members), _requests, TimeSpan.FromDays(1), seed: 1, _time);

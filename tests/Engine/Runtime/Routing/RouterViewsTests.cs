@@ -11,14 +11,13 @@ public sealed class RouterViewsTests
 {
     private readonly ManualTime _time = new();
     private readonly ScriptedCalls _calls = new();
-    private readonly RecordedLog _log = new();
 
     [Theory]
     [InlineData("", 3)]
     [InlineData("far", 1)]
     public async Task The_stream_of_an_agent_moves_over_all_servers_and_that_of_a_relay_stays(string datacenter, int servers)
     {
-        ServerRouter router = RouterOf(datacenter, DatacenterServer.ViewsTag);
+        ServerRouter router = RouterOf(datacenter);
         var asked = new HashSet<string>();
 
         for (int i = 0; i < 30; i++)
@@ -33,25 +32,11 @@ public sealed class RouterViewsTests
     [Fact]
     public async Task The_stream_of_a_relay_leaves_a_server_that_has_failed()
     {
-        ServerRouter router = RouterOf("far", DatacenterServer.ViewsTag);
+        ServerRouter router = RouterOf("far");
 
         string first = await CallAsync(router, fails: true);
 
         Assert.NotEqual(first, await CallAsync(router, fails: false));
-    }
-
-    [Fact]
-    public void Servers_without_views_are_logged_once()
-    {
-        ServerRouter router = RouterOf("", "other");
-
-        for (int i = 0; i < 10; i++)
-        {
-            _time.Advance(TimeSpan.FromMinutes(5));
-            Assert.False(router.HasViews);
-        }
-
-        Assert.Contains("has no views", Assert.Single(_log.Lines).Text, StringComparison.Ordinal);
     }
 
     private async Task<string> CallAsync(ServerRouter router, bool fails)
@@ -66,7 +51,7 @@ public sealed class RouterViewsTests
         return to.Id;
     }
 
-    private ServerRouter RouterOf(string datacenter, string tag)
+    private ServerRouter RouterOf(string datacenter)
     {
         Member[] members = [.. Enumerable.Range(1, 3).Select(number => new Member
         {
@@ -81,9 +66,8 @@ public sealed class RouterViewsTests
                 ["vsn"] = "2",
                 ["build"] = "1.21.4",
                 ["dc"] = datacenter,
-                [tag] = "1",
             },
         })];
-        return new ServerRouter(new ServerDirectory(() => members, datacenter), _calls, TimeSpan.Zero, seed: 1, _time) { Log = _log };
+        return new ServerRouter(new ServerDirectory(() => members, datacenter), _calls, TimeSpan.Zero, seed: 1, _time);
     }
 }

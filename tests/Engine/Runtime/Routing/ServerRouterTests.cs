@@ -34,10 +34,11 @@ public sealed class ServerRouterTests
 
     [Theory]
     [InlineData(0, 6, true)]
-    [InlineData(0, 8, false)]
-    [InlineData(20, 26, true)]
-    [InlineData(20, 28, false)]
-    public async Task A_read_is_retried_until_its_wait_and_the_hold_time_have_passed(int waitSeconds, int failsAfterSeconds, bool isTriedAgain)
+    [InlineData(0, 59, true)]
+    [InlineData(0, 61, false)]
+    [InlineData(20, 79, true)]
+    [InlineData(20, 81, false)]
+    public async Task A_read_tries_a_second_server_until_its_deadline(int waitSeconds, int failsAfterSeconds, bool isTriedAgain)
     {
         Task<ReadOnlyMemory<byte>> read = ReadAsync(Link(), TimeSpan.FromSeconds(waitSeconds));
         (_, TaskCompletionSource<ReadOnlyMemory<byte>> answer) = await _calls.NextAsync();
@@ -54,6 +55,21 @@ public sealed class ServerRouterTests
         (_, answer) = await NextAsync();
         answer.SetResult(default);
         await read;
+    }
+
+    [Theory]
+    [InlineData(0, 8)]
+    [InlineData(20, 28)]
+    public async Task A_read_gets_no_third_attempt_after_its_wait_and_the_hold_time(int waitSeconds, int failsAfterSeconds)
+    {
+        Task<ReadOnlyMemory<byte>> read = ReadAsync(Link(), TimeSpan.FromSeconds(waitSeconds));
+        (await _calls.NextAsync()).Answer.SetException(new ServerCallException("it died", mayHaveRun: true));
+        (_, TaskCompletionSource<ReadOnlyMemory<byte>> second) = await NextAsync();
+
+        _time.Advance(TimeSpan.FromSeconds(failsAfterSeconds));
+        second.SetException(new ServerCallException("it died", mayHaveRun: true));
+
+        await Assert.ThrowsAsync<IOException>(() => read);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ internal sealed class SimulatedCatalog : ICatalogAccess
 
     public StateRoot Root => _state.Root;
 
-    /// <summary>False for servers before 0.4.0, at which an agent token can only deregister a service.</summary>
+    /// <summary>False if the servers refuse every demotion, so that an agent token can only deregister a service.</summary>
     public bool Demotes { get; init; }
 
     /// <summary>Calls are late, and answers get lost.</summary>

@@ -54,7 +54,7 @@ internal sealed class SimulatedDatacenter
                 host.Pass();
         }
 
-        if (nowMs % 50 == 0 && Leader is { Root.FeatureLevel: < FeatureLevel.Federation } leader)
+        if (nowMs % 50 == 0 && Leader is { Root.FeatureLevel: < FeatureLevel.Floor } leader)
             _ = leader.WriteAsync(new SetFeatureLevel(FeatureLevel.Supported).Encode(), CancellationToken.None);
     }
 

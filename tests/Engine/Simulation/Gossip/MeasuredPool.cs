@@ -118,7 +118,7 @@ internal sealed class MeasuredPool
         _random.NextBytes(id);
         var address = new IPAddress([10, 0, (byte)(index / 250), (byte)((index % 250) + 1)]);
         AgentOptions agent = AgentHarness.Options with { NodeName = $"ip-{address}".Replace('.', '-'), NodeId = new Guid(id).ToString() };
-        var facts = new ServerFacts { AclsEnabled = true, ClusterId = index < Servers ? $"{Guid.Empty}" : "", Release = "0.2.0+1a2b3c4d" };
+        var facts = new ServerFacts { AclsEnabled = true, ClusterId = index < Servers ? $"{Guid.Empty}" : "", Release = "1.2.3+1a2b3c4d" };
         return new GossipIdentity
         {
             Pool = PoolKind.Lan,

@@ -30,8 +30,6 @@ public sealed class LongDeliveryTests : IViewServers, IDisposable
         _stream.Advance();
     }
 
-    bool IViewServers.HasViews => true;
-
     bool IViewServers.IsReceiving => _isReceiving;
 
     [Theory]

@@ -159,17 +159,6 @@ public sealed class ViewPiecesTests
     }
 
     [Fact]
-    public void An_agent_of_an_earlier_release_gets_no_pieces()
-    {
-        DirectStream stream = Filled(new(pieceBytes: PieceBytes) { Rewrite = static call => call with { Drops = [] } });
-        View view = stream.Follow(ViewKind.Prefix, "a/");
-
-        stream.Settle();
-
-        Assert.Equal(ViewEnd.TooLarge, view.End);
-    }
-
-    [Fact]
     public void One_changed_check_among_a_thousand_on_one_node_is_sent_alone()
     {
         var stream = new DirectStream(pieceBytes: PieceBytes);

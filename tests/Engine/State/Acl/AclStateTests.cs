@@ -179,17 +179,14 @@ public sealed class AclStateTests
     }
 
     [Fact]
-    public void Names_of_tokens_survive_a_snapshot_that_needs_their_level()
+    public void Names_of_tokens_survive_a_snapshot()
     {
         Apply(new SetToken(Token("a", "s") with { Name = "n-1" }, AclWrite.Create));
         Apply(new SetAuthMethod(new AuthMethod { Name = "m", Type = "jwt", TokenNameFormat = "n" }));
 
         AclTables restored = StateHarness.Restored(new MemoryStream(_state.Snapshot()), new MemoryRecordHeap()).Root.Acl;
-        var pieces = new SnapshotPieces(new MemoryStream(_state.Snapshot()), 1 << 16);
-        pieces.Check();
 
         Assert.Equal(("n-1", "n"), (restored.FindToken("a")!.Name, restored.FindAuthMethod("m")!.TokenNameFormat));
-        Assert.Equal(FeatureLevel.Consul2, pieces.Level);
     }
 
     [Fact]

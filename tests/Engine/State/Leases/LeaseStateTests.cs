@@ -149,7 +149,7 @@ public sealed class LeaseStateTests
         StateHarness saved = _state;
         RestoreSteps.Restore(_state = new StateHarness(), saved);
 
-        Assert.Equal((FeatureLevel.Leases, 203), (pieces.Level, _state.Root.Leases.Count));
+        Assert.Equal(203, _state.Root.Leases.Count);
         Assert.Equal("", LeftAfter(0, TtlMs));
     }
 

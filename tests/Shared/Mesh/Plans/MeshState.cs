@@ -1,5 +1,6 @@
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Mesh;
@@ -76,6 +77,28 @@ internal sealed class MeshState
     public ProxyPlan Plan(string id, bool allowsByDefault = true) => Make(id, allowsByDefault).Plan!;
 
     public static string Json(ProxyPlan plan) => CompactJson.Of(json => PlanJson.Write(json, plan));
+
+    /// <summary>The response to a proxy that has no version of its plan yet.</summary>
+    public static byte[] FirstChanges(ProxyPlan plan) => CompactJson.BytesOf(json =>
+    {
+        json.BeginObject();
+        json.Member("Version"u8, "first");
+        json.Name("Plan"u8);
+        PlanJson.Write(json, plan);
+        json.Name("EndpointSets"u8);
+        json.BeginArray();
+        foreach (PlanCluster cluster in plan.Clusters)
+        {
+            json.BeginObject();
+            json.Member("Name"u8, cluster.Name);
+            json.Name("Edits"u8);
+            json.Raw(EndpointSet.Of(cluster.Endpoints).EditsSince(EndpointSet.Empty));
+            json.EndObject();
+        }
+
+        json.EndArray();
+        json.EndObject();
+    });
 
     /// <summary>One line for each entrance: listener, conditions, and where it leads.</summary>
     public static string[] Ways(ProxyPlan plan) => [.. plan.Listeners.SelectMany(static listener => listener.Entrances.Select(entrance =>

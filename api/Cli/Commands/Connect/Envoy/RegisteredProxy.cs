@@ -72,7 +72,7 @@ internal sealed record RegisteredProxy(string Kind, string Service, string Datac
 
     /// <summary>
     /// Has the agent's built-in proxies leave the port for Prometheus, which Envoy binds before it opens its stream. A failure means
-    /// nothing: the agent may be older, or the token not that of the proxy.
+    /// nothing: the token may not be that of the proxy.
     /// </summary>
     public static async Task ClaimMetricsPortAsync(ConsulClient client, BootstrapRequest request, CancellationToken cancellation)
     {

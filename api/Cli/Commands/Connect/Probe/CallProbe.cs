@@ -41,10 +41,7 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         if (explained.Answer.Text("Protocol").Length > 0 && explained.Parts.Count == 0)
             return new(ProbeResult.Listener, explained.Obstacles.FirstOrDefault(""));
         if (_way.Text("ID").Length == 0)
-        {
-            return explained.Verdict.Length == 0 ? Fail("the leader is of a release without probes")
-                : Fail($"no proxy of {explained.Answer.Text("Source")} is known that leads to {explained.Answer.Text("Destination")}");
-        }
+            return Fail($"no proxy of {explained.Answer.Text("Source")} is known that leads to {explained.Answer.Text("Destination")}");
 
         if (await SetupAsync(cancellation).ConfigureAwait(false) is not { } setup)
             return null;

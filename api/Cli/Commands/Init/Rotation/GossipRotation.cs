@@ -12,7 +12,6 @@ internal static class GossipRotation
             return false;
         // The keyring changes in all datacenters that are not left out.
         change.NeedReports(await change.Others.MembersAsync());
-        await change.Keyrings.NeedSkipsAsync();
         change.Judged.Add(Topics.Encryption);
         string Key() => change.Journal.Kept("gossip-key", NewCluster.NewGossipKey);
         change.Add("Install a new gossip key on all members, and use it", () => change.Keyrings.UseAsync(Key()));

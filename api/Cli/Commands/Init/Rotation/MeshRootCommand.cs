@@ -28,8 +28,8 @@ internal sealed class MeshRootCommand : ClientCommand
         if (!keepsActive || before.Length > 1)
             await NameEnvoysAsync(client, call.Io, keepsActive, cancellation);
         ApiQuery query = new ApiQuery("/v1/connect/ca/trust").WithFlag("replace", !keepsActive);
-        if (await client.SendAsync(HttpMethod.Delete, query, null, cancellation) is { Error: { } error } refused)
-            return call.Io.Fail($"Error replacing the root: {CauseOf(refused, error)}");
+        if (await client.SendAsync(HttpMethod.Delete, query, null, cancellation) is { Error: { } error })
+            return call.Io.Fail($"Error replacing the root: {error}");
         if ((await MeshRoots.ReadAsync(client, cancellation)).Ids is not [var only] || (!keepsActive && before.Contains(only)))
             return call.Io.Fail("The cluster still lists a former root. Run this again.");
         call.Io.Out.WriteLine("The mesh has one root, and trusts no former one. Agents renew their certificates within 30 seconds.");
@@ -56,18 +56,14 @@ internal sealed class MeshRootCommand : ClientCommand
             io.Error.WriteLine($"These Envoys need a new bootstrap, unless -grpc-ca-file has the new root:{string.Concat(lines)}");
     }
 
-    private static string? CauseOf(ApiAnswer refused, string? error) => refused.IsNotFound ? "the servers have an older release" : error;
-
     private static List<string> LinesOf(ApiAnswer answer)
     {
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json?.RootElement is not { } found)
-            return [$"all whose -grpc-ca-file is a root of the mesh. They cannot be listed: {CauseOf(answer, error)}"];
+            return [$"all whose -grpc-ca-file is a root of the mesh. They cannot be listed: {error}"];
         List<string> lines = [.. found.Field("Envoys").Elements().Select(static envoy => $"{envoy.Text("Node")}/{envoy.Text("ID")}")];
         if (found.Field("Hidden").GetInt32() is > 0 and var hidden)
             lines.Add($"{hidden} whose names need service:read and node:read");
-        if (found.Field("Unknown").GetInt32() is > 0 and var unknown)
-            lines.Add($"any of {unknown} at agents of an older release, if its -grpc-ca-file is a root of the mesh");
         return lines;
     }
 }

@@ -16,7 +16,7 @@ internal sealed record ReportedProxy(string Node, string Id, string Mark, bool I
 /// </summary>
 internal static class ReportedProxies
 {
-    /// <summary>Returns those of all datacenters. A leader of an older release lists none.</summary>
+    /// <summary>Returns those of all datacenters.</summary>
     /// <param name="change">The change.</param>
     /// <param name="mayLackSome">True if only their names are wanted, so that an error stops nothing.</param>
     public static async Task<List<ReportedProxy>> AllAsync(Change change, bool mayLackSome)
@@ -26,7 +26,7 @@ internal static class ReportedProxies
         async Task<List<ReportedProxy>> OfAsync(string datacenter)
         {
             ApiAnswer answer = await change.Api.SendAsync(HttpMethod.Get, ClusterApi.In(datacenter, "/v1/internal/mesh/holders"));
-            if (answer.IsNotFound || (mayLackSome && answer.Error is not null))
+            if (mayLackSome && answer.Error is not null)
                 return [];
             using JsonDocument json = JsonDocument.Parse(ClusterApi.Checked(answer).Body);
             string suffix = datacenter.Length > 0 ? $".{datacenter}" : "";

@@ -93,7 +93,7 @@ internal static class TokenHolders
 
     /// <summary>Returns a note on the live members that do not list all their tokens; null if all do.</summary>
     public static string? NoteOnUnlisted(Change change, List<ListedMember> members) => Unlisted(change, members) is [_, ..] names
-        ? $"These members have an older release, or cannot list all their tokens: {Some(names)}. "
+        ? $"These members cannot list all their tokens: {Some(names)}. "
             + "Run doctor to see whether a service or a proxy there has lost its token."
         : null;
 

@@ -15,12 +15,6 @@ public sealed partial class ApiGateway() : JudgedEntry(Description)
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ApiGateway> Description = new("api-gateway", EntryRights.Gateway, Fields);
 
-    /// <inheritdoc/>
-    public override int Level =>
-        Tls is not null || Defaults is not null || (Listeners ?? []).Any(static listener => listener.IsOfConsul2) ? FeatureLevel.Consul2
-        : (Listeners ?? []).Any(static listener => (listener.Override?.Jwt ?? listener.Default?.Jwt) is not null) ? FeatureLevel.Leases
-        : 0;
-
     /// <summary>TLS settings for all listeners. A listener's own certificates, versions and cipher suites take precedence.</summary>
     [Field("TLS")] public IngressTls? Tls { get; internal set; }
 
@@ -141,10 +135,6 @@ public sealed partial class ApiListener : IDocument
     /// <c>max_request_headers_kb</c> in the gateway's <c>Config</c>, and is refused with the protocol <c>tcp</c>.
     /// </summary>
     [Field("MaxRequestHeadersKB", Default = "60")] public long MaxRequestHeadersKb { get; internal set; }
-
-    /// <summary>True if it has a field or a value that needs <see cref="FeatureLevel.Consul2"/>.</summary>
-    internal bool IsOfConsul2 =>
-        Protocol is "http2" or "grpc" || MaxRequestHeadersKb != 0 || Tls?.Sds is not null || HostNames.HasPort(Hostname);
 
     internal void Validate(SecretSource? ofGateway, EntryProblems problems)
     {

@@ -14,12 +14,6 @@ public sealed partial class HttpRoute() : JudgedEntry(Description)
     /// <summary>The kind.</summary>
     public static readonly EntryKind<HttpRoute> Description = new("http-route", EntryRights.Mesh, Fields);
 
-    /// <inheritdoc/>
-    public override int Level =>
-        (Hostnames ?? []).Any(HostNames.HasPort) || (Rules ?? []).Any(static rule => rule.IsOfConsul2) ? FeatureLevel.Consul2
-        : (Rules ?? []).Any(static rule => rule.HasTokens) ? FeatureLevel.Leases
-        : 0;
-
     /// <summary>
     /// The API gateways that the route attaches to. With a <c>SectionName</c> it attaches to that listener, and otherwise to every listener
     /// whose protocol fits. The same parent may not be listed twice.
@@ -95,12 +89,6 @@ public sealed partial class HttpRouteRule : IDocument
     /// The services that receive the requests, divided by their weights. Their protocol must be <c>http</c>, <c>http2</c> or <c>grpc</c>.
     /// </summary>
     public IReadOnlyList<HttpRouteService>? Services { get; internal set; }
-
-    /// <summary>True if it has a field or a weight that needs <see cref="FeatureLevel.Consul2"/>.</summary>
-    internal bool IsOfConsul2 => (Services ?? []).Any(static service => service.Weight == 0 || service.IsOfConsul2)
-        || (Matches ?? []).SelectMany(static match => match.Headers ?? []).Any(static header => header.Invert);
-
-    internal bool HasTokens => Filters?.Jwt is not null || (Services ?? []).Any(static service => service.Filters?.Jwt is not null);
 
     internal void Normalize()
     {

@@ -13,11 +13,6 @@ public sealed partial class IngressGateway() : ConfigEntry(Description), IDocume
     /// <summary>The kind.</summary>
     public static readonly EntryKind<IngressGateway> Description = new("ingress-gateway", EntryRights.Gateway, Fields);
 
-    /// <inheritdoc/>
-    public override int Level => (Listeners ?? []).SelectMany(static listener => listener.Services ?? [])
-        .Select(static service => service.PassiveHealthCheck).Append(Defaults?.PassiveHealthCheck)
-        .Any(static check => check?.IsOfConsul2 == true) ? FeatureLevel.Consul2 : 0;
-
     /// <summary>
     /// TLS settings for all listeners. A listener can override the certificate, versions and cipher suites, but cannot turn TLS off.
     /// </summary>

@@ -19,9 +19,6 @@ public abstract class RouteService : IDocument
     /// </summary>
     [Field(FieldStyle.Last)] public GatewayLimits? Limits { get; internal set; }
 
-    /// <summary>True if it has a field that needs <see cref="State.FeatureLevel.Consul2"/>.</summary>
-    internal bool IsOfConsul2 => Limits is not null || Tls is not null;
-
     /// <summary>The services of a route of either kind; none for other entries.</summary>
     internal static IEnumerable<RouteService> Of(ConfigEntry? route) => route switch
     {

@@ -13,9 +13,6 @@ public sealed partial class TcpRoute() : JudgedEntry(Description)
     /// <summary>The kind.</summary>
     public static readonly EntryKind<TcpRoute> Description = new("tcp-route", EntryRights.Mesh, Fields);
 
-    /// <inheritdoc/>
-    public override int Level => RouteService.Of(this).Any(static service => service.IsOfConsul2) ? FeatureLevel.Consul2 : 0;
-
     /// <summary>
     /// The API gateways that the route attaches to. With a <c>SectionName</c> it attaches to that listener, and otherwise to every listener
     /// whose protocol fits. The same parent may not be listed twice.

@@ -27,7 +27,7 @@ internal sealed class EnvoyPlanner(PlanBuilder builder, Authorizer rights)
     }
 
     /// <summary>Notes an upstream of a transparent proxy.</summary>
-    public void AddRedirected(string address, string upstream, bool hasRules) => _redirected.Add(new(address, upstream, hasRules));
+    public void AddRedirected(string address, string upstream) => _redirected.Add(new(address, upstream));
 
     /// <summary>Notes a service with the clusters that lead to it.</summary>
     public void AddCalled(string service, IReadOnlyList<string> clusters, IReadOnlyList<EnvoyExtensionSettings>? extensions = null)

@@ -31,8 +31,7 @@ public sealed record PlanEnvoy
 /// <summary>An upstream of a transparent proxy.</summary>
 /// <param name="Address">The first address of its entrance.</param>
 /// <param name="Upstream">Its id (dataplane 4).</param>
-/// <param name="HasRules">True if a router, splitter or resolver decides. Only older agents use it, so it stays on the wire.</param>
-public sealed record PlanRedirected([Field(FieldStyle.Shown)] string Address, [Field(FieldStyle.Shown)] string Upstream, bool HasRules);
+public sealed record PlanRedirected([Field(FieldStyle.Shown)] string Address, [Field(FieldStyle.Shown)] string Upstream);
 
 /// <summary>A certificate that Envoy reads by itself.</summary>
 /// <param name="Name">As in <see cref="PlanServerTls"/>.</param>

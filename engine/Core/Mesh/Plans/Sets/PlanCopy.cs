@@ -11,15 +11,13 @@ public sealed class PlanCopy
     /// <summary>The version to ask changes for; empty if the whole plan is needed.</summary>
     public string Version { get; private set; } = "";
 
-    /// <summary>Applies an answer, and returns the plan. Servers of older releases answer with a whole plan.</summary>
+    /// <summary>Applies an answer, and returns the plan.</summary>
     /// <exception cref="GoJsonException">The answer is damaged, or is for another version. <see cref="Version"/> is then empty.</exception>
     public ProxyPlan Apply(ReadOnlySpan<byte> json)
     {
         (string held, Version) = (Version, "");
         var changes = new ReceivedChanges(json);
         DocumentPart answer = changes.Head;
-        if (!answer.Has("Version"))
-            return _plan = PlanReader.Read(answer);
         ProxyPlan? before = held.Length > 0 ? _plan : null;
         ProxyPlan layout = answer.One("Plan", PlanReader.Read) ?? before ?? throw Refusal("the plan is missing");
         var sets = new Dictionary<string, IReadOnlyList<PlanEndpoint>>(StringComparer.Ordinal);

@@ -6,8 +6,7 @@ namespace Praetor.Tests.Integrations.Kubernetes.Applications;
 [Seeded]
 public sealed class ApplicationTests
 {
-    private static readonly SyncRules s_byKubernetes = new() { HasMesh = true, Routing = MeshRouting.Kubernetes };
-    private static readonly SyncRules s_byAccounts = s_byKubernetes with { Routing = MeshRouting.Accounts };
+    private static readonly SyncRules s_byKubernetes = new() { HasMesh = true };
 
     [Fact]
     public void An_allowed_call_arrives_where_it_would_without_the_mesh_and_no_other_does()
@@ -27,7 +26,7 @@ public sealed class ApplicationTests
         Assert.True(findings.Count == 0, string.Join('\n', report));
     }
 
-    /// <summary>The story generated_previous looks for the first three at the start of the same seed.</summary>
+    /// <summary>A sync without routes leaves callers only the accounts of pods, which the judge must notice.</summary>
     [Theory]
     [InlineData(Fault.WrongPod, 14)]
     [InlineData(Fault.WrongPort, 14)]
@@ -36,6 +35,6 @@ public sealed class ApplicationTests
     [InlineData(Fault.FromNowhere, 14)]
     [InlineData(Fault.DeniedPasses, 12)]
     [InlineData(Fault.NoAffinity, 32)]
-    public void The_judge_finds_the_faults_of_routing_by_accounts(Fault fault, int seed) =>
-        Assert.Contains(new Judge(seed, s_byAccounts, []).Findings(), finding => finding.Fault == fault && finding.Step == 0);
+    public void The_judge_finds_the_faults_of_a_mesh_without_routes(Fault fault, int seed) =>
+        Assert.Contains(new Judge(seed, new SyncRules(), []).Findings(), finding => finding.Fault == fault && finding.Step == 0);
 }
