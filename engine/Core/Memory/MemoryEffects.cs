@@ -39,7 +39,8 @@ public enum Upkeep
 /// <summary>What a claim remembers of its arrival. Collections are numbered from 1.</summary>
 /// <param name="Ended">The last collection that had ended.</param>
 /// <param name="FirstCurrent">The first collection that knows of all deletes before it.</param>
-public readonly record struct ClaimArrival(long Ended, long FirstCurrent);
+/// <param name="FirstLater">The first collection that begins after it, and so knows of all growth before it.</param>
+public readonly record struct ClaimArrival(long Ended, long FirstCurrent, long FirstLater);
 
 /// <summary>What the shell of <see cref="MemoryPressure"/> must do. After each step or result it also tells the ledger its rooms.</summary>
 [Flags]

@@ -51,7 +51,10 @@ public sealed class MemoryPressure
     public long LiveBytes => _last.LiveBytes;
 
     /// <summary>What a claim that arrives now must pass to <see cref="Judge"/>.</summary>
-    public ClaimArrival Arrival => new(_last.Number, _firstCurrent);
+    public ClaimArrival Arrival => new(_last.Number, _firstCurrent, NextNumber);
+
+    /// <summary>The number of the next collection to begin.</summary>
+    private long NextNumber => _last.Number + (IsCollecting ? 2 : 1);
 
     /// <summary>The room that caches and lifelines share. Caches get what lifelines leave of it.</summary>
     public long CacheRoomOf(MemoryMarks marks) => marks.SheddingBytes - _otherBytes;
@@ -120,7 +123,7 @@ public sealed class MemoryPressure
     }
 
     /// <summary>Notes that a part of the state has become garbage, so that no earlier collection refuses a later claim.</summary>
-    public void Outdate() => _firstCurrent = _last.Number + (IsCollecting ? 2 : 1);
+    public void Outdate() => _firstCurrent = NextNumber;
 
     /// <summary>Notes garbage that the collector may not look for in a long time, and that only a collection frees.</summary>
     /// <param name="isNew">False if it has survived a collection, because a reader held it. It is then tried ever more seldom.</param>
@@ -142,7 +145,9 @@ public sealed class MemoryPressure
         effects = MemoryEffects.None;
         long markBytes = sample.Marks.Of(claim);
         long awaited = _last.Number - arrival.Ended;
-        if (sample.UsedBytes < markBytes || (LiveBytes < markBytes && awaited > 0))
+        // A collection that was running when the claim arrived may have missed the latest growth.
+        bool isMeasured = claim.IsExact ? _last.Number >= arrival.FirstLater : awaited > 0;
+        if (sample.UsedBytes < markBytes || (LiveBytes < markBytes && isMeasured))
             return MemoryVerdict.Fits;
         if (LiveBytes < markBytes)
         {

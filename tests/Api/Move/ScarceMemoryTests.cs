@@ -109,10 +109,7 @@ public sealed class ScarceMemoryTests : IAsyncLifetime
     [Fact]
     public async Task A_copy_that_leaves_no_room_for_writes_is_an_obstacle()
     {
-        // The memory fills in one step. With several, the late result of a collection from between two could decide.
-        _small.PercentEach = 80;
-
-        await ImportAsync(keys: 1);
+        await ImportAsync(keys: 8);
 
         Assert.Contains("would refuse new data", await ShortageAsync(), StringComparison.Ordinal);
     }

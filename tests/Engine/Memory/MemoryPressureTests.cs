@@ -108,6 +108,20 @@ public sealed class MemoryPressureTests
         Assert.False(_pressure.Step(Sample(950), _nowMs, LookCause.Deletes).HasFlag(MemoryEffects.ForgetOldRoots));
     }
 
+    [Fact]
+    public void An_exact_claim_does_not_fit_by_a_collection_that_began_before_it()
+    {
+        MemoryClaim claim = MemoryClaim.Ordinary with { IsExact = true };
+        Assert.True(_pressure.Step(Sample(700), _nowMs).HasFlag(MemoryEffects.Collect));
+        ClaimArrival arrival = _pressure.Arrival;
+
+        _pressure.Collected(Sample(700), _nowMs);
+
+        Assert.Equal(MemoryVerdict.Waits, _pressure.Judge(claim, arrival, Sample(800), _nowMs, out _));
+        _pressure.Collected(Sample(700), _nowMs);
+        Assert.Equal(MemoryVerdict.Fits, _pressure.Judge(claim, arrival, Sample(800), _nowMs, out _));
+    }
+
     private MemorySample Sample(long usedMiB) => new(_marks, usedMiB * MiB, CacheBytes: 0, LifelineBytes: 0);
 
     /// <summary>The write must wait for exactly these collections.</summary>
