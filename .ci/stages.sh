@@ -5,7 +5,7 @@
 # PRAETOR_PROOF names the folder of a proof. The logs then go there, and a stage that has passed there does not run again.
 
 NO_VERDICT=75
-# How many stages that mostly wait run at once. A move takes over half a core, so a third would leave two cores little room.
+# How many stages that mostly wait run at once. A third would leave two cores little room.
 LANES=2
 # The first lines of a failed test, or a line with which a script or a compiler reports a fault.
 FAULT_LINE='^  Failed |VIOLATION|^FAIL|: error |TOO (MANY|LARGE)|^skipped, but'

@@ -9,6 +9,11 @@ permissions:
   contents: read
 
 jobs:
+  all:
+    uses: ./.github/workflows/script.yml
+    with:
+      script: run
+      argument: all
   nightly:
     strategy:
       fail-fast: false

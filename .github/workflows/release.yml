@@ -11,10 +11,13 @@ jobs:
   build:
     strategy:
       matrix:
-        script: [run, release]
+        include:
+          - {script: run, argument: all}
+          - {script: release, argument: ''}
     uses: ./.github/workflows/script.yml
     with:
       script: ${{ matrix.script }}
+      argument: ${{ matrix.argument }}
 
   # The only job that may write. It builds nothing, and installs nothing.
   publish:

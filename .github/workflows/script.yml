@@ -8,6 +8,10 @@ on:
         description: A file name in .ci
         type: string
         required: true
+      argument:
+        description: One argument for the script, or none
+        type: string
+        default: ''
       runner:
         description: The label of the runner
         type: string
@@ -39,8 +43,9 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: '".ci/$SCRIPT"'
+      - run: '".ci/$SCRIPT" ${ARGUMENT:+"$ARGUMENT"}'
         env:
+          ARGUMENT: ${{ inputs.argument }}
           SCRIPT: ${{ inputs.script }}
       - if: inputs.script == 'release'
         uses: actions/upload-artifact@v6
