@@ -21,9 +21,9 @@ internal sealed class PeerLink(
 
     private readonly Lock _gate = new();
     private readonly Backoff _backoff = new(options.FirstDialPause, options.MaxDialPause);
+    private readonly List<ClientConnection> _retired = [];
     private volatile ClientConnection? _connection;
     private ClientConnection? _outdated;
-    private ClientConnection? _retired;
     private string _clusterId = "";
     private int _failures;
     private long _failedAt;
@@ -61,7 +61,7 @@ internal sealed class PeerLink(
             if (isOutdated)
                 outdated = _outdated = _connection;
             if (_connection is { IsRetired: true })
-                _retired = _connection;
+                _retired.Add(_connection);
             (_connection, _clusterId) = (connection, clusterId);
         }
 
@@ -75,7 +75,8 @@ internal sealed class PeerLink(
     {
         _calls = _calls > 2 * BusyCalls ? BusyCalls : 0;
         _connection?.CloseIfIdle();
-        return _connection is null;
+        lock (_gate)
+            return _connection is null && _retired.Count == 0;
     }
 
     /// <summary>Ends the connection; the next use creates a new one.</summary>
@@ -84,10 +85,16 @@ internal sealed class PeerLink(
     /// <summary>Ends the connection permanently.</summary>
     public void Close()
     {
+        ClientConnection[] retired;
         lock (_gate)
+        {
             _isClosed = true;
+            retired = [.. _retired];
+        }
+
         Renew("this node stops");
-        _retired?.Close("this node stops", null);
+        foreach (ClientConnection connection in retired)
+            connection.Close("this node stops", null);
     }
 
     private async Task RunAsync(ClientConnection connection)
@@ -102,8 +109,7 @@ internal sealed class PeerLink(
                 return;
             if (_connection == connection)
                 _connection = null;
-            if (_retired == connection)
-                _retired = null;
+            _retired.Remove(connection);
             _failedAt = time.GetTimestamp();
             _failures = connection.WasOpened ? 0 : _failures + 1;
             if (_isClosed)

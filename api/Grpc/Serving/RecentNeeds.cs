@@ -1,5 +1,6 @@
 using Praetor.Api.Http;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
@@ -65,7 +66,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
             if (watch?.Read()?.Computed is PlanLayout { Plan: { } plan })
                 return new(new ProxyNeeds(plan, domains), null);
             DatacenterAnswer answer = await ask(new WantedPlan(key.Node, key.Id) { Token = key.Token }, default);
-            return answer.As(static body => new PlanCopy().Apply(body.Span)).Value is { } asked
+            return answer.As(static body => PlanReader.Read(body.Span)).Value is { } asked
                 ? new(new ProxyNeeds(asked, domains), null)
                 : new(null, answer.Failure);
         }

@@ -40,7 +40,7 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>It has ACLs, and reports its <see cref="Holdings"/>.</summary>
     public const char ReportsHoldings = 'h';
 
-    /// <summary>Its <see cref="Askers"/> are among them.</summary>
+    /// <summary>Its <see cref="Askers"/> are among them. Only 0.6.0 reads it.</summary>
     public const char ReportsAskers = 'a';
 
     private const int MarkLength = 10;
@@ -71,7 +71,7 @@ internal sealed record UsedSecrets(string Marks, string Details)
     /// <summary>The same with those of its askers: all that a deletion would hit.</summary>
     public IEnumerable<string> HeldTokens => Tokens.Values.Concat(TokenHoldings.Select(static each => each.Mark));
 
-    public bool MayHoldMore => !Has(ReportsAskers) || Held.EndsWith(Holding.More, StringComparison.Ordinal);
+    public bool MayHoldMore => !Has(ReportsHoldings) || Held.EndsWith(Holding.More, StringComparison.Ordinal);
 
     /// <summary>The marks of its tokens, by name.</summary>
     public Dictionary<string, string> Tokens =>

@@ -76,9 +76,12 @@ internal sealed class KvPastList(ApiRequest request, VisibleKeys visible, StateR
     private IEnumerable<(ReadOnlyMemory<byte> Name, KeyThen Then)> Rows(KvPage page)
     {
         PastScan<KeyThen> keys = Scan(page.Prefix, page.From);
-        for (int count = 0; count < page.Limit && visible.MoveNext(keys); count++)
+        for (int count = 0; count < page.Limit && visible.MoveNext(keys);)
         {
             ReadOnlyMemory<byte> name = keys.Key;
+            // A short page is the last one, so keys that are gone must not fill it.
+            if (IsListed(keys.Row))
+                count++;
             if (IsListed(keys.Row) && KvKeysGet.FolderLength(name.Span, page.Prefix.Length, _separator) is { } length)
             {
                 name = name[..length];

@@ -50,11 +50,16 @@ internal static class ServerHealthEvaluator
         IsCandidate(server) && MayVote(server, state) && server is { IsHealthy: true, LastIndex: > 0 }
         && (server.StableFor >= stabilization || server.WasVoter));
 
-    /// <summary>Returns a -dev follower that votes although a healthy server with a disk does, too.</summary>
-    public static JudgedServer? DevToDemote(AutopilotState state) =>
-        state.Servers.Any(static server => server is { IsDev: false, IsVoter: true, IsHealthy: true })
-            ? state.Servers.FirstOrDefault(static server => server is { IsDev: true, IsVoter: true, IsLeader: false })
-            : null;
+    /// <summary>
+    /// Returns a -dev follower that votes although a healthy server with a disk does, too. Unhealthy ones go first, to keep the majority.
+    /// </summary>
+    public static JudgedServer? DevToDemote(AutopilotState state)
+    {
+        if (!state.Servers.Any(static server => server is { IsDev: false, IsVoter: true, IsHealthy: true }))
+            return null;
+        return state.Servers.Where(static server => server is { IsDev: true, IsVoter: true, IsLeader: false })
+            .MinBy(static server => server.IsHealthy);
+    }
 
     /// <summary>
     /// Returns the next leaving server to give up its vote, if any. It waits for others that stop with it. The voters never fall below
@@ -107,7 +112,7 @@ internal static class ServerHealthEvaluator
 
     private static bool IsCandidate(JudgedServer server) => server is { IsVoter: false, Status: MemberStatus.Alive, LeavingFor: null };
 
-    /// <summary>No majority with a disk may depend on a -dev agent. A voter that gossip does not know may be either.</summary>
+    /// <summary>A -dev agent gets no vote beside a voter with a disk. One that gossip does not know may be either.</summary>
     private static bool MayVote(JudgedServer server, AutopilotState state) =>
         !server.IsDev || !state.Servers.Any(static other => other is { IsVoter: true, IsDev: false, Tags.Count: > 0 });
 

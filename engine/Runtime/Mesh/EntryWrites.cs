@@ -113,7 +113,7 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
         if (ProxyPatch.FirstProblem(patches, patchProblem) is { } broken)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = broken });
         if (change.Intention is { } intention)
-            return (intention.Changes(root.ConfigEntries) ? Encode(intention, caller, root) : null, done);
+            return (intention.Changes(root.ConfigEntries) ? Encode(intention, caller) : null, done);
 
         EntryRecord? stored = root.ConfigEntries.Find(kind.Name, change.Name);
         if (caller is not null && change.Entry?.NewlyUnusable(stored?.Entry) is { } unusable)
@@ -130,8 +130,8 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
 
         long checkedAt = entries.Index;
         return (change.Entry is null
-            ? Encode(new DeleteEntry(kind.Name, change.Name, checkedAt), caller, root)
-            : Encode(new SetEntry(EntryRecord.Of(change.Entry), checkedAt), caller, root), done);
+            ? Encode(new DeleteEntry(kind.Name, change.Name, checkedAt), caller)
+            : Encode(new SetEntry(EntryRecord.Of(change.Entry), checkedAt), caller), done);
     }
 
     /// <summary>An entry with the same name in another case is replaced, so the caller needs the right to that name, too.</summary>
@@ -142,6 +142,6 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
     private static bool IsSame(ConfigEntry wanted, ConfigEntry? stored, bool hasStatus) =>
         stored is not null && wanted.Kind.Encode(wanted, hasStatus).AsSpan().SequenceEqual(stored.Kind.Encode(stored, hasStatus));
 
-    private static CommandBuffer Encode<T>(T command, Caller? caller, StateRoot root) where T : IClientCommand<T> =>
+    private static CommandBuffer Encode<T>(T command, Caller? caller) where T : IClientCommand<T> =>
         caller is null ? command.Encode() : command.EncodeFor(caller.AccessorId);
 }

@@ -26,7 +26,7 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
     /// <summary>Tag of a -dev agent in the LAN pool.</summary>
     public const string DevTag = "dev";
 
-    /// <summary>True for a -dev agent. It loses its log when it stops, so it has no vote beside servers with disks.</summary>
+    /// <summary>True for a -dev agent. It loses its log when it stops, so it gets no vote beside servers with disks.</summary>
     public bool IsDev { get; init; }
 
     /// <summary>Its datacenter, if that is not this one.</summary>

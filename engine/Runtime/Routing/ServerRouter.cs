@@ -167,8 +167,8 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             bool isFirstAcross = attempt == 1 && server.Datacenter.Length > 0;
             if (isFirstAcross && elapsed < wait)
                 limit = elapsed + holdTime;
-            bool hasTimeForSecond = attempt == 1 && elapsed < wait + timeout;
-            if (elapsed + pause >= limit && !((isFirstAcross || hasTimeForSecond) && directory.All.Count > 1))
+            bool triesSecond = attempt == 1 && directory.All.Count > 1 && (isFirstAcross || elapsed < wait + timeout);
+            if (elapsed + pause >= limit && !triesSecond)
                 throw new IOException(failure);
             // A cancelled Delay would continue on the pool, and runs of the simulator could not be repeated.
             await time.Delay(pause, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
@@ -343,7 +343,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         if (!HasOtherThan(id))
             return false;
         if (id == _usedId)
-            Failed(id);
+            MoveToEnd(id);
         return true;
     }
 
@@ -428,6 +428,11 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private void Failed(string id)
     {
         _failed?.Add(1, KeyValuePair.Create<string, object?>("server", directory.Find(id)?.Name ?? id));
+        MoveToEnd(id);
+    }
+
+    private void MoveToEnd(string id)
+    {
         OnFailure?.Invoke();
         lock (_gate)
         {

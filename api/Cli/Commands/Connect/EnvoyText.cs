@@ -13,9 +13,6 @@ internal static class EnvoyText
     /// <summary>True if a report is about an Envoy.</summary>
     public static bool IsEnvoy(JsonElement proxy) => proxy.Field("Envoy").ValueKind == JsonValueKind.Object;
 
-    /// <summary>True if it refuses any resource.</summary>
-    public static bool HasRefused(JsonElement envoy) => envoy.Field("Counts").Elements().Any(static each => each.Number("Refused") != 0);
-
     /// <summary>Adds the lines of one report.</summary>
     public static void Add(AclPage page, JsonElement proxy)
     {

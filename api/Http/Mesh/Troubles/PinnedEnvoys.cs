@@ -20,7 +20,7 @@ internal sealed class PinnedEnvoys(VisibleReports reports)
         return pinned.FindAll(envoy => !envoy.Facts.MeshSigners.Split(' ').Intersect(active).Any());
     }
 
-    /// <summary>Writes those that a caller may know. It counts the others, and those whose agent does not tell.</summary>
+    /// <summary>Writes those that a caller may know. It counts the others.</summary>
     public void Write(GoJsonWriter json, Authorizer rights)
     {
         List<ProxyReport> pinned = Envoys(IsPinned);
@@ -33,6 +33,8 @@ internal sealed class PinnedEnvoys(VisibleReports reports)
             json.Member("ID"u8, envoy.Id);
         });
         json.Member("Hidden"u8, pinned.Count - shown.Count);
+        // The command line of 0.6.0 reads it.
+        json.Member("Unknown"u8, 0);
         json.EndObject();
     }
 

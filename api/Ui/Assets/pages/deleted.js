@@ -15,6 +15,7 @@ import { inTransactions } from './folder.js';
  */
 
 const step = 500;
+
 /**
  * The last deletion of each key with a prefix, page by page.
  * @param {string} prefix @param {string} query @param {AbortSignal} [signal]

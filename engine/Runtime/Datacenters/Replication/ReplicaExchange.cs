@@ -71,8 +71,11 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
         var digests = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         foreach ((string key, byte[] digest) in reader.List(2, static (ref from) => (from.Text(), from.Bytes().ToArray())) ?? [])
             digests[key] = digest;
-        var list = new ReplicaList(clusterId, index, digests, reader.Bool());
-        return list with { Id = reader.Int(), Deleted = reader.List(1, static (ref from) => from.Text()) };
+        return new ReplicaList(clusterId, index, digests, reader.Bool())
+        {
+            Id = reader.Int(),
+            Deleted = reader.List(1, static (ref from) => from.Text()),
+        };
     }
 }
 

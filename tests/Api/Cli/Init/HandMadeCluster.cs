@@ -16,6 +16,7 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
 {
     private readonly TemporaryDirectory _top = new();
     private readonly string _network = Loopback.FreshNetwork(), _key = NewCluster.NewGossipKey(), _recovery = NewCluster.NewSecret();
+    private TimeProvider _time = TimeProvider.System;
 
     public string Management { get; } = NewCluster.NewSecret();
 
@@ -87,9 +88,12 @@ internal sealed class HandMadeCluster(bool detectsFailures, bool copiesTokens) :
         }
     }
 
+    /// <summary>Later commands give up sooner. For a finding that lasts, they would wait over half a minute.</summary>
+    public void ExpectLastingFinding() => _time = new QuickTime(5);
+
     public async Task<(int Code, string Printed)> RunAsync(params string[] words)
     {
-        var console = new TestConsole { Directory = _top.Path };
+        var console = new TestConsole { Directory = _top.Path, Time = _time };
         string[] flags = [$"-http-addr={(AsksSecondary ? Agents[2] : Server).Address}:8500", $"-token={Management}"];
         int code = await console.RunAsync([.. words[..2], .. flags, .. words[2..]]);
         return (code, console.Output + console.Error);

@@ -96,6 +96,7 @@ public sealed class HolderTests
         await cluster.RegisterAsync(cluster.Client, own);
         using var self = JsonDocument.Parse((await cluster.SendAsync("GET", "acl/token/self", token: own)).Body);
         await cluster.SendAsync("DELETE", $"acl/token/{self.RootElement.GetProperty("AccessorID")}");
+        cluster.ExpectLastingFinding();
 
         (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens");
 

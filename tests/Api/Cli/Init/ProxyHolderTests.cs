@@ -129,6 +129,7 @@ public sealed class ProxyHolderTests
         await RegisterAsync(cluster, cluster.Client, await OwnTokenAsync(cluster), isInAgent: false);
         await using var proxy = new RunningProxy(cluster.Client, $"-proxy-id=web-proxy -token={admin}");
         await UntilReportedAsync(cluster, admin);
+        cluster.ExpectLastingFinding();
 
         (int code, string printed) = await cluster.DistributeAsync("rotate", "tokens", "-all", $"-token={admin}");
 
@@ -143,6 +144,7 @@ public sealed class ProxyHolderTests
         await using RunningProxy proxy = await ProxyAsync(cluster, cluster.Server, cluster.Shared);
         await cluster.LoseAsync(cluster.Client);
         await cluster.UntilAsync("agent/members", static members => members.Contains("\"Status\":4", StringComparison.Ordinal));
+        cluster.ExpectLastingFinding();
 
         (int code, string printed) = await cluster.DistributeAsync("evict", "c1");
 

@@ -62,6 +62,7 @@ public sealed class RestoreTests
         await cluster.RegisterAsync(cluster.Client, own);
         await cluster.DistributeAsync("rotate", "tokens", "-id=first");
         await cluster.SendAsync("DELETE", $"acl/token/{await AccessorAsync(cluster, own)}");
+        cluster.ExpectLastingFinding();
         // The service keeps its dead token, which is a finding.
         await RotateAndRestoreAsync(cluster, code: 1);
 

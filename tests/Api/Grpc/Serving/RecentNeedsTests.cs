@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Mesh.Plans;
@@ -17,7 +18,7 @@ public sealed class RecentNeedsTests
     {
         var mesh = new MeshState();
         mesh.RegisterSidecar("web", 21000);
-        var plan = new DatacenterAnswer(200, 1, MeshState.FirstChanges(mesh.Plan("web-21000")));
+        var plan = new DatacenterAnswer(200, 1, Encoding.UTF8.GetBytes(MeshState.Json(mesh.Plan("web-21000"))));
         int reads = 0;
         var needs = new RecentNeeds(AskAsync, [], new ManualTime());
 

@@ -79,15 +79,13 @@ public sealed class HealthAnswerTests
         Assert.StartsWith("There is no leader", output, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("No cluster leader", "&stale&")]
-    [InlineData("Unknown topic: troubled", "&topic=services&")]
-    public async Task A_refusal_with_a_way_around_it_leads_to_one_more_request(string refusal, string part)
+    [Fact]
+    public async Task Without_a_leader_a_stale_request_follows()
     {
-        await using FakeAgent agent = new FakeAgent().Answer(Live, refusal, 500);
+        await using FakeAgent agent = new FakeAgent().Answer(Live, "No cluster leader", 500);
 
         Assert.Equal(3, (await RunAsync(agent)).Code);
-        Assert.Equal([false, true], agent.Requests.ConvertAll(request => request.Contains(part, StringComparison.Ordinal)));
+        Assert.Equal([false, true], agent.Requests.ConvertAll(static request => request.Contains("&stale&", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -163,16 +161,6 @@ public sealed class HealthAnswerTests
               mail  no instance    Nothing is registered | called by a
 
             """, ""), await RunAsync(agent));
-    }
-
-    [Fact]
-    public async Task Servers_that_know_no_causes_are_asked_again_without_them()
-    {
-        await using FakeAgent agent = new FakeAgent().Answer(Live, "Unknown topic: overview", 400);
-
-        await RunAsync(agent);
-
-        Assert.Equal([true, false], agent.Requests.ConvertAll(static request => request.Contains("overview", StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -77,6 +77,15 @@ public sealed class KvUndoTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Dropped_keys_do_not_shorten_a_page_of_a_partial_list()
+    {
+        await ForgetAsync();
+        await LimitAsync(500);
+
+        Assert.Equal("shop/db/port", KeysOf(await GetAsync($"shop/?recurse&at={_before}&partial&limit=1")));
+    }
+
+    [Fact]
     public async Task A_partial_list_says_that_the_history_has_dropped_keys()
     {
         await ForgetAsync();

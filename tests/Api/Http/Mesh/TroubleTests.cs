@@ -1,6 +1,9 @@
+using System.Text;
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Connect;
 using Praetor.Api.Cli.Commands.Connect.Probe;
+using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Tests.Cli;
 using Praetor.Tests.Grpc.Ads;
 using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
@@ -23,10 +26,12 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     private const string PortFails = "{'Name':'admin.port.DB.default.dc1','Service':'DB','CallsPerSecond':2,'FailuresPerSecond':2,"
         + "'Failing':'all','Cause':'instances'}";
     private const string NotKnown = "it is not known whether calls of WEB to DB arrive";
-    private const string Taken = "'Problems':['listener DB:127.0.0.1:1: in use']";
+    private const string Taken = "'Problems':['listener DB:127.0.0.1:1: in use'],'ProblemKinds':[" + OfPort + "]";
+    private const string OfPort = "{'Kind':'Bind','Subject':'DB:127.0.0.1:1'}";
     private const string Refuses = "'Connected':true,'Counts':[{'Type':'listeners','Refused':1}],'KeepsOld':";
     private const string Lacks = "'Connected':true,'Details':{'Problems':['its permission denies all']}";
-    private const string Unsigned = "'Problems':['leaf/DB: Permission denied']";
+    private const string Unsigned =
+        "'Problems':['leaf/DB: Permission denied'],'ProblemKinds':[{'Kind':'Certificate','Subject':'leaf/DB','Token':true}]";
 
     private readonly string _node = EnvoyMesh.Fresh("node");
     private readonly string _web = EnvoyMesh.Fresh("web");
@@ -56,7 +61,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [InlineData(Fails, Fails, Down, Down, 2, "WEB does not reach DB", "DB local-service outage 2/2 [WEB]")]
     [InlineData(Taken, "", "", "", 3, "some calls of WEB to DB fail", "WEB port partial 1/2 [WEB]")]
     [InlineData(Taken, Taken, "", "", 2, "WEB does not reach DB", "WEB port outage 2/2 [WEB]")]
-    [InlineData("'Problems':['listener other:127.0.0.1:1: in use']", "", "", "", 0, "WEB reaches DB", "WEB port partial 1/2 [WEB]")]
+    [InlineData("'Problems':['listener other:127.0.0.1:1: in use'],'ProblemKinds':[{'Kind':'Bind','Subject':'other:127.0.0.1:1'}]",
+        "", "", "", 0, "WEB reaches DB", "WEB port partial 1/2 [WEB]")]
     [InlineData("", "", Unsigned, Unsigned, 2, "WEB does not reach DB", "DB token outage 2/2 []")]
     [InlineData("", "", Unsigned + ",'Certificates':{'leaf/DB':'2999-01-01T00:00:00Z'}", "", 3,
         "a proxy between WEB and DB has a problem, but no call is known to fail", "DB token risk 1/2 []")]
@@ -184,7 +190,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'listeners','Pending':1}]", 3, NotKnown)]
     [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'routes','Pending':1}]", 3, NotKnown)]
     [InlineData("deny", "c", "'Connected':true,'Counts':[{'Type':'endpoints','Pending':1}]", 2, "WEB does not reach DB")]
-    [InlineData("deny", "c", "'Connected':true,'Details':{'Problems':['plan: no leader']}", 3, NotKnown)]
+    [InlineData("deny", "c",
+        "'Connected':true,'Intentions':[],'Details':{'Problems':['plan: no leader'],'ProblemKinds':[{'Kind':'Plan'}]}", 3, NotKnown)]
     [InlineData("deny", "c", "'Connected':false", 3, NotKnown)]
     [InlineData("deny", "c", Refuses + "'others'", 2, "WEB does not reach DB")]
     [InlineData("deny", "c", Lacks, 2, "WEB does not reach DB")]
@@ -197,7 +204,7 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     {
         await mesh.Server.EntryAsync("service-intentions", _db, $"'Sources':[{{'Name':'{_web}','Action':'{action}'}}]");
         await ReportAsync(id == "a" ? null : "", "", id == "c" ? null : "", "");
-        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/{id}?node={_node}", $"{{ {envoy} }}");
+        await SendAsync($"envoy/{id}", envoy);
         Assert.Equal((code, line), await VerdictAsync());
     }
 
@@ -215,7 +222,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [InlineData(null, "passing", "DB configuration risk 1/1 []")]
     [InlineData(null, "critical", "DB proxy partial 1/2 []")]
     [InlineData("", "passing", "")]
-    [InlineData("'Problems':['listener public_listener:1: in use']", "passing", "DB port partial 1/2 []; DB configuration risk 1/1 []")]
+    [InlineData("'Problems':['listener public_listener:1: in use'],'ProblemKinds':[{'Kind':'Bind','Subject':'public_listener:1'}]",
+        "passing", "DB port partial 1/2 []; DB configuration risk 1/1 []")]
     public async Task An_Envoy_without_a_stream_is_a_trouble_while_it_may_hold_its_port(string? builtIn, string check, string all)
     {
         await CheckAsync($"'CheckID':'port','ServiceID':'c','Type':'tcp','Output':'dialed','Status':'{check}'");
@@ -242,7 +250,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [Fact]
     public async Task Only_as_many_problems_count_as_a_proxy_can_send()
     {
-        await ReportAsync($"'Problems':[{string.Concat(Enumerable.Repeat("'x',", 200))}'listener DB:127.0.0.1:1: in use']");
+        await ReportAsync($"'Problems':[{string.Concat(Enumerable.Repeat("'x',", 200))}'listener DB:127.0.0.1:1: in use'],"
+            + $"'ProblemKinds':[{string.Concat(Enumerable.Repeat("{},", 200))}{OfPort}]");
         Assert.Equal("WEB configuration risk 1/1 []", await OverviewAsync("root"));
     }
 
@@ -261,7 +270,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [Fact]
     public async Task A_token_learns_nothing_about_services_that_it_may_not_read()
     {
-        const string OfPorts = @"'Problems':['no sidecar of \'DB\' has a port named \'a\'','the port \'a\' of \'DB\' cannot be called']";
+        const string OfPorts = @"'Problems':['no sidecar of \'DB\' has a port named \'a\'','the port \'a\' of \'DB\' cannot be called']"
+            + ",'ProblemKinds':[{'Kind':'NamedPort','Subject':'DB'},{'Kind':'NamedPort','Subject':'DB'}]";
         await ReportAsync($"{Fails},{OfPorts}", Taken, Down, Down);
         foreach ((string readable, string hidden) in new[] { (_web, _db), (_db, _web) })
         {
@@ -283,8 +293,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [Fact]
     public async Task Explain_shows_the_time_outs_of_the_route_that_the_request_takes()
     {
-        await ReportAsync("", "", "", "");
         await mesh.Server.EntryAsync("service-defaults", _db, "'Protocol':'http'");
+        await ReportAsync("", "", "", "");
         await mesh.Server.EntryAsync("service-router", _db,
             "'Routes':[{'Match':{'HTTP':{'PathPrefix':'/slow'}},'Destination':{'RequestTimeout':'1m'}}]");
 
@@ -380,16 +390,33 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
 
     private string Neutral(string text) => text.Replace(_web, "WEB", StringComparison.Ordinal).Replace(_db, "DB", StringComparison.Ordinal);
 
-    private Task<(int Code, string Output, string Error)> ExplainAsync(string flag = "-path=/") =>
-        mesh.Client.RunAsync("connect", "explain", flag, _web, _db);
+    /// <summary>The command waits for missing reports, and none will come.</summary>
+    private async Task<(int Code, string Output, string Error)> ExplainAsync(string flag = "-path=/")
+    {
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{mesh.Client.Address}:8500")) { Time = new QuickTime(100) };
+        return (await console.RunAsync("connect", "explain", flag, _web, _db), console.Output, console.Error);
+    }
 
     private async Task ReportAsync(params string?[] reports)
     {
         for (int at = 0; at < reports.Length; at++)
         {
             if (reports[at]?.Replace("DB", _db, StringComparison.Ordinal) is { } report)
-                await mesh.Client.WriteAsync($"/v1/internal/mesh/report/{"abcd"[at]}?node={_node}", $"{{ {report} }}");
+                await SendAsync($"report/{"abcd"[at]}", report);
         }
+    }
+
+    /// <summary>The report confirms the present intentions of the called service, unless it names others.</summary>
+    private async Task SendAsync(string route, string members)
+    {
+        if (!members.Contains("'Intentions'", StringComparison.Ordinal))
+        {
+            Reply marks = await mesh.Server.GetAsync($"{GivenMarks.Path}c?subject=s{_db}");
+            IEnumerable<string> hashes = GivenMarks.Read(Encoding.UTF8.GetBytes(marks.Body)).Digests.Keys;
+            members = $"'Intentions':['{string.Join("','", hashes)}'],{members}".TrimEnd(',');
+        }
+
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/{route}?node={_node}", $"{{ {members} }}");
     }
 
     private async Task<string> OverviewAsync(string token)

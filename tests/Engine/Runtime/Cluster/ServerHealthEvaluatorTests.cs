@@ -91,6 +91,19 @@ public sealed class ServerHealthEvaluatorTests
         Assert.Equal(demoted, ServerHealthEvaluator.ToDemote(Judge(servers), s_rules with { MinQuorum = minQuorum })?.Id);
     }
 
+    [Theory]
+    [InlineData("disk", MemberStatus.Alive, "dev-dead")]
+    [InlineData("disk", MemberStatus.Failed, null)]
+    [InlineData("dev-other", MemberStatus.Alive, null)]
+    public void Dev_agents_lose_their_votes_only_beside_a_healthy_disk_and_dead_ones_first(string last, MemberStatus status, string? id)
+    {
+        AutopilotState state = Judge(
+            Server("dev-leader", isLeader: true), Server("dev-alive"), Server("dev-dead", status: MemberStatus.Failed),
+            Server(last, status: status));
+
+        Assert.Equal(id, ServerHealthEvaluator.DevToDemote(state)?.Id);
+    }
+
     [Fact]
     public void No_dead_voter_is_removed_while_another_is_leaving() => Assert.Empty(ServerHealthEvaluator.ToRemove(
         Judge(Server("a", isLeader: true), Server("b", status: MemberStatus.Failed), Leaving(Server("c"), 1)), s_rules));
@@ -225,12 +238,13 @@ public sealed class ServerHealthEvaluatorTests
     private static RaftServerSight Leaving(RaftServerSight sight, int ms) =>
         sight with { Server = sight.Server with { LeavingFor = TimeSpan.FromMilliseconds(ms) } };
 
+    /// <summary>The first word of the id is a tag, so that <c>dev-a</c> is a -dev agent.</summary>
     private static Member MemberOf(string id, MemberStatus status) => new()
     {
         Name = $"node-{id}",
         Addr = "10.0.0.1",
         Port = 8301,
-        Tags = new SortedList<string, string> { ["id"] = id, ["build"] = "1.21.4:" },
+        Tags = new SortedList<string, string> { ["id"] = id, ["build"] = "1.21.4:", [id.Split('-')[0]] = "1" },
         Status = status,
     };
 
