@@ -69,7 +69,8 @@ public sealed class DevClusterTests
     private AgentProcess Dev(int number, params string[] more)
     {
         string address = $"{_network}.{number}";
-        return AgentProcess.LaunchAgent(address, ["-dev", $"-node=dev{number}", $"-bind={address}", $"-client={address}", NoDrain, .. more]);
+        string[] flags = ["-dev", $"-node=dev{number}", $"-bind={address}", $"-client={address}", NoDrain, .. more];
+        return AgentProcess.LaunchAgent(address, flags);
     }
 
     private async Task<AgentProcess> StartFirstAsync()

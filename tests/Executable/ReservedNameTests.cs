@@ -6,7 +6,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
-/// <summary>Names under <c>invalid</c> and <c>localhost</c> mean what the system says. The agent sees only a hosts file of the test.</summary>
+/// <summary>Names under <c>invalid</c> and <c>localhost</c> mean what the system says. The agent has its own hosts file.</summary>
 [Essential]
 public sealed class ReservedNameTests
 {

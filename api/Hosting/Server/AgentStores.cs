@@ -43,10 +43,14 @@ internal static class AgentStores
             + "move that directory away, start, and restore a backup (runbooks/lost-disk.md)";
 
     /// <summary>Returns the directory of the server's files; null if it keeps everything in memory.</summary>
-    public static string? DirectoryOf(AgentConfig config) =>
-        config.DevMode || config.DataDirectory.Length == 0 ? null
-        : OwnDirectory.IsOfMove(config) ? Path.Join(config.DataDirectory, "raft")
-        : DataMigrations.RaftDirectoryOf(config.Keys.Text("data_dir"));
+    public static string? DirectoryOf(AgentConfig config)
+    {
+        if (config.DevMode || config.DataDirectory.Length == 0)
+            return null;
+        return OwnDirectory.IsOfMove(config)
+            ? Path.Join(config.DataDirectory, "raft")
+            : DataMigrations.RaftDirectoryOf(config.Keys.Text("data_dir"));
+    }
 
     private static ServerStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck, StartProgress progress)
     {

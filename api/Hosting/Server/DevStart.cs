@@ -17,7 +17,7 @@ internal static class DevStart
     public static bool LooksFirst(AgentConfig config) =>
         config is { DevMode: true, Bootstrap: false } && config.Cluster.RetryJoin.Count + config.Cluster.RetryJoinCloud.Count > 0;
 
-    /// <summary>Returns the node id of an agent that looks first. It is the same at each start, so that the agent regains its vote.</summary>
+    /// <summary>Returns the node id of an agent that looks first. It never changes, so the agent regains its vote at a restart.</summary>
     public static Guid NodeIdOf(AgentConfig config) => HostIdentity.Derive($"{config.NodeName} {config.Addresses.RpcAdvertise}");
 
     /// <summary>Returns the bootstrap of an agent that looks first; null for any other.</summary>

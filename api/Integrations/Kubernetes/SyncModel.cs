@@ -196,7 +196,7 @@ internal sealed class SyncModel(SyncRules rules)
 
     private bool IsRoute(ServiceRecord service) => service.Name == RouteTexts.Service && IsOurs(service);
 
-    /// <summary>True for the stored entry of a sidecar from a mesh that routed by accounts. It takes calls only for its main port.</summary>
+    /// <summary>True for the stored entry of a sidecar from a mesh that routed by accounts. It serves only its main port.</summary>
     private static bool LacksRoutes(ServiceRecord service) => service.Kind == ServiceKinds.ConnectProxy
         && service.Meta?.ContainsKey(SyncedInstance.OwnerKey) == true && !PodTags.Has(service, PodTags.Routed);
 

@@ -32,7 +32,7 @@ public static class GoRegex
     /// such as <c>error parsing regexp: missing closing ]: `[`</c>. A match that exceeds <paramref name="maxMatchTime"/> (default: some
     /// seconds) throws <see cref="RegexMatchTimeoutException"/>.
     /// </summary>
-    /// <remarks>Code that applies the log must not allow scripts: stored entries were applied without them, and a replay must agree.</remarks>
+    /// <remarks>Code that applies the log must not allow scripts: stored entries were applied without, and a replay must agree.</remarks>
     public static bool TryCompile(string expression, [NotNullWhen(true)] out Regex? regex, [NotNullWhen(false)] out string? error,
         TimeSpan? maxMatchTime = null, bool allowsScripts = true)
     {

@@ -19,7 +19,7 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
     /// <summary>The level that is put in force whatever gossip says of the servers.</summary>
     internal int Floor { get; init; } = FeatureLevel.Floor;
 
-    /// <summary>Puts the floor into the log before any other write of this leader, because the level decides what some entries do.</summary>
+    /// <summary>Puts the floor into the log before any other write of this leader. The level decides what some entries do.</summary>
     public void PrecedeWrites() => server.Writes.RaiseLevel = () => server.IsReadyLeader ? RaiseAsync() : Task.CompletedTask;
 
     /// <summary>Runs until cancelled.</summary>

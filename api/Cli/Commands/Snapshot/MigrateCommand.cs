@@ -98,7 +98,11 @@ internal sealed class MigrateCommand : ClientCommand
             }
 
             if (attempt == MaxAttempts)
-                throw new MigrationException($"{(isSupported ? "the target keeps changing: stop its writers" : "the target is not a Praetor cluster that can restore")}. Nothing is changed");
+            {
+                string cause = isSupported ? "the target keeps changing: stop its writers" : "the target runs no supported release";
+                throw new MigrationException($"{cause}. Nothing is changed");
+            }
+
             await call.Io.Time.Delay(s_backoff.After(attempt), cancellation).ConfigureAwait(false);
             plan = plan.For(await ReadTargetAsync(call, writer, cancellation).ConfigureAwait(false));
             writing.Dispose();

@@ -12,7 +12,8 @@ internal sealed class KvSnapshot : ISnapshotTable
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.KvEntry, static (ref from, state) => RestoreEntry(ref from, state, isSigned: false), SnapshotInspection.KvType),
-        new(SnapshotTag.KvSignedEntry, static (ref from, state) => RestoreEntry(ref from, state, isSigned: true), SnapshotInspection.KvType),
+        new(SnapshotTag.KvSignedEntry, static (ref from, state) => RestoreEntry(ref from, state, isSigned: true),
+            SnapshotInspection.KvType),
         new(SnapshotTag.KvTombstone, static (ref from, state) => state.Kv.RestoreTombstone(from.Bytes().ToArray(), from.Index(), tree: false), "Tombstone"),
         new(SnapshotTag.KvTreeTombstone, static (ref from, state) => state.Kv.RestoreTombstone(from.Bytes().ToArray(), from.Index(), tree: true), "Tombstone"),
         new(SnapshotTag.KvIndexes, static (ref from, state) => state.Kv.RestoreIndexes(new KvIndexes(from.Index(), from.Index(), from.Index()))),

@@ -32,7 +32,7 @@ public sealed class NameListTests
 
     private sealed class SilentServers : IViewServers
     {
-            public ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
+        public ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
             ReadOnlyMemory<byte> request, PartReceiver? pushed, TimeSpan timeout, CancellationToken cancellation) =>
             new(new TaskCompletionSource<ReadOnlyMemory<byte>>().Task);
     }

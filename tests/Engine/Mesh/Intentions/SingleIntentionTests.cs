@@ -29,7 +29,8 @@ public sealed class SingleIntentionTests
     public void Random_edits_give_the_entries_refusals_and_wakes_of_whole_writes(bool hasIds)
     {
         var random = new Random(1);
-        (StateHarness whole, StateHarness single) = (Filled(60, hasIds), Filled(60, hasIds));
+        StateHarness whole = Filled(60, hasIds);
+        StateHarness single = Filled(60, hasIds);
         string[] bodies =
         [
             Allow,
