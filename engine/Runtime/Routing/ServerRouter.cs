@@ -121,8 +121,8 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             cluster = _cluster.Id;
             string failure;
             long sent = attempt == 1 ? start : time.GetTimestamp();
-            // Only its server knows whether a write may be repeated, so a write stays there until that answers or leaves.
-            CancellationToken answers = TokenOf(isRead ? _notLeft : _notGone, server.Id);
+            // A write keeps its deadline even if its server is removed: autopilot also removes one that is only paused.
+            CancellationToken answers = isRead ? TokenOf(_notLeft, server.Id) : CancellationToken.None;
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -135,8 +135,6 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
                 await Task.Yield();
                 Failed(server.Id);
                 failure = "rpc error making call: the server has failed";
-                if (!isRead)
-                    throw new IOException(failure);
             }
             catch (ServerCallException lost)
             {
@@ -184,7 +182,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     /// <summary>
     /// Sends a request with streams in both directions. Tries the next server only if one cannot be reached. Once a stream has begun, a
     /// part of the answer may already have been passed on. A request whose body is <see cref="Stream.Null"/> is a read, and ends when the
-    /// agent leaves its server. A write stays there, as in <see cref="AskAsync"/>.
+    /// agent leaves its server. A write has no deadline, so it stays there until that server has left the cluster.
     /// </summary>
     /// <exception cref="NoServersException">No server is known from gossip.</exception>
     /// <exception cref="IOException">No answer arrived, or only a part of it.</exception>
@@ -274,7 +272,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
 
     /// <summary>
     /// Handles a change of a member. A failed server may only be paused: its writes keep their deadlines, and its reads are repeated
-    /// if another server can answer. One that has left ends all its calls.
+    /// if another server can answer. One that has left ends its reads and streams.
     /// </summary>
     public void OnMember(MemberChange change)
     {

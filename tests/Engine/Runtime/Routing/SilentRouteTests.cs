@@ -80,6 +80,19 @@ public sealed class SilentRouteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_outlasts_the_removal_of_its_paused_server()
+    {
+        Task<string> write = AskAsync(isRead: false);
+        await PassAsync(s_pause);
+        _members = [_members[0] with { Status = MemberStatus.Left }];
+
+        _router.OnMember(new MemberChange(MemberChangeKind.Left, _members[0]));
+        _link.Release();
+
+        Assert.Equal("paused", await write);
+    }
+
+    [Fact]
     public async Task A_write_stays_while_reads_and_new_writes_go_to_another_server()
     {
         Task<string> write = AskAsync(isRead: false), read = AskAsync(isRead: true);
