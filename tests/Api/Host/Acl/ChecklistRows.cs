@@ -28,8 +28,11 @@ internal static class ChecklistRows
         half GET /v1/catalog/nodes||200|"Node":"s1" & !"Node":"c1"|filtered
         half GET /v1/agent/members||200|"Name":"s1" & !"Name":"c1"|filtered
         root GET /v1/catalog/nodes||200|"Node":"s1" & "Node":"c1"|complete
-        half DNS s1.node.consul|NOERROR
-        half DNS c1.node.consul|NXDOMAIN
+
+        # 4 in DNS. The hidden node is s1, because the name c1 is also a prefix of one random node id in 256.
+        other := node "c1" { policy = "read" }
+        other DNS c1.node.consul|NOERROR
+        other DNS s1.node.consul|NXDOMAIN
 
         # 5 an exact rule inside a prefix rule
         keys := key "foo" { policy = "read" } key_prefix "" { policy = "write" }
