@@ -39,7 +39,8 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
             if (current.Configuration is { } before && before.Provider == configuration.Provider && before.Settings.Span.SequenceEqual(configuration.Settings.Span))
                 return;
             CertificateAuthority next = await NextAsync(current, configuration, cancellation).ConfigureAwait(false);
-            CommandResult result = await server.ProposeAsync(new SetCertificateAuthority(next, current.Index).EncodeFor(accessorId), cancellation).ConfigureAwait(false);
+            CommandResult result = await server
+                .ProposeAsync(new SetCertificateAuthority(next, current.Index).EncodeFor(accessorId), cancellation).ConfigureAwait(false);
             if (!result.IsApplied)
                 throw new AuthorityRefusedException(result.Refusal ?? Busy);
             if (next.ActiveRoot!.Id == current.ActiveRoot?.Id)

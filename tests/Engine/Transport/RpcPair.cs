@@ -61,7 +61,8 @@ internal sealed class RpcPair : IAsyncDisposable
     }
 
     public static RpcServer NewServer(RpcPairOptions options, ScriptedCallee callee) =>
-        new(new NodeIdentity(options.ServerId, "n1", "dc1", IsServer: true), callee, options.Server, options.ServerTls, options.Time, NullLogger.Instance);
+        new(new NodeIdentity(options.ServerId, "n1", "dc1", IsServer: true), callee, options.Server, options.ServerTls, options.Time,
+            NullLogger.Instance);
 
     /// <summary>Calls with a timeout that no working test reaches.</summary>
     public async Task<byte[]> CallAsync(byte[] request, CancellationToken cancellation = default) =>

@@ -70,7 +70,10 @@ internal sealed class KeyReplicaSnapshot : ISnapshotTable
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
         new(SnapshotTag.KeyReplica, static (ref from, state) =>
-            state.Root = state.Root with { KeyReplicas = [.. state.Root.KeyReplicas, new KeyReplica(KeyRule.Read(ref from), KeyPosition.Read(ref from))] }),
+            state.Root = state.Root with
+            {
+                KeyReplicas = [.. state.Root.KeyReplicas, new KeyReplica(KeyRule.Read(ref from), KeyPosition.Read(ref from))],
+            }),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -42,7 +42,8 @@ internal sealed class ReplicaSourceSnapshot : ISnapshotTable
 
     public IReadOnlyList<SnapshotRecord> Records { get; } =
     [
-        new(SnapshotTag.ReplicaSource, static (ref from, state) => state.Root = state.Root with { ReplicaSources = state.Root.ReplicaSources.SetItem(from.Text(), from.Text()) }),
+        new(SnapshotTag.ReplicaSource, static (ref from, state) =>
+            state.Root = state.Root with { ReplicaSources = state.Root.ReplicaSources.SetItem(from.Text(), from.Text()) }),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)

@@ -98,7 +98,8 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         where T : IClientCommand<T>
     {
         caller.RefuseIfMissing(command.MissingRight(caller.Authorizer, root));
-        return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(command.EncodeFor(caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
+        return isUnchanged(root.Catalog) ? null
+            : (await server.ProposeAsync(command.EncodeFor(caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
     }
 
     private async ValueTask<Authorizer> RightsAsync(string token, CancellationToken cancellation) =>

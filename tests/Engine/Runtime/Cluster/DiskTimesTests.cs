@@ -94,7 +94,14 @@ public sealed class DiskTimesTests : IAsyncDisposable
         Addr = "127.0.0.2",
         Port = 8301,
         Status = MemberStatus.Alive,
-        Tags = new SortedList<string, string>(StringComparer.Ordinal) { ["role"] = "consul", ["id"] = id, ["port"] = "8300", ["vsn"] = "2", ["build"] = "1.21.4:" },
+        Tags = new SortedList<string, string>(StringComparer.Ordinal)
+        {
+            ["role"] = "consul",
+            ["id"] = id,
+            ["port"] = "8300",
+            ["vsn"] = "2",
+            ["build"] = "1.21.4:",
+        },
     };
 
     /// <summary>A server that is asked for its disk alone.</summary>
