@@ -28,6 +28,23 @@ public sealed class DevClusterTests
         Assert.True(await server.PutAsync("/v1/kv/after", "x"));
     }
 
+    [Fact]
+    public async Task A_dev_agent_that_leads_hands_over_to_a_server_with_a_disk()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess dev = await StartFirstAsync();
+        string address = $"{_network}.2";
+        string[] flags = ["-server", "-node=disk", $"-data-dir={data.Path}", $"-bind={address}", $"-client={address}"];
+        using AgentProcess server = AgentProcess.LaunchAgent(address, [.. flags, $"-join={dev.Address}"]);
+        await server.WaitAsync(async () => await VoterNamesAsync(server) is ["disk"], "the server with the disk as the only voter");
+        Assert.True(await dev.PutAsync("/v1/kv/committed", "x"));
+
+        dev.Kill();
+
+        Assert.True(await server.PutAsync("/v1/kv/after", "x"));
+        Assert.Equal("x", await server.Http.GetStringAsync("/v1/kv/before?raw"));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -62,9 +79,17 @@ public sealed class DevClusterTests
         return state.GetProperty("Healthy").GetBoolean() && state.GetProperty("Servers").GetPropertyCount() == 2;
     }
 
-    private static async Task<int> VotersAsync(AgentProcess agent) =>
-        JsonElement.Parse(await agent.Http.GetStringAsync("/v1/operator/raft/configuration")).GetProperty("Servers").EnumerateArray()
-            .Count(static server => server.GetProperty("Voter").GetBoolean());
+    private static async Task<int> VotersAsync(AgentProcess agent) => (await VoterNamesAsync(agent)).Length;
+
+    private static async Task<string[]> VoterNamesAsync(AgentProcess agent)
+    {
+        JsonElement configuration = JsonElement.Parse(await agent.Http.GetStringAsync("/v1/operator/raft/configuration"));
+        return [
+            .. configuration.GetProperty("Servers").EnumerateArray()
+                .Where(static server => server.GetProperty("Voter").GetBoolean())
+                .Select(static server => server.GetProperty("Node").GetString()!),
+        ];
+    }
 
     private AgentProcess Dev(int number, params string[] more)
     {

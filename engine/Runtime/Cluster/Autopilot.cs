@@ -122,6 +122,11 @@ public sealed class Autopilot
             await SetVoteAsync(demoted, isVoter: false).ConfigureAwait(false);
             return;
         }
+        else if (ServerHealthEvaluator.SuccessorOfDev(state) is { } successor)
+        {
+            await HandOverAsync(successor).ConfigureAwait(false);
+            return;
+        }
 
         if (_time.GetElapsedTime(_cleanedAt) < s_cleanPeriod)
             return;
@@ -144,6 +149,14 @@ public sealed class Autopilot
         ConsensusView consensus = _server.Consensus;
         return now.Servers.All(server => server.Server.Id != replaced.Id)
             && await consensus.WaitUntilAppliedAsync(now.Index, consensus.Hold(), CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private async Task HandOverAsync(JudgedServer successor)
+    {
+        if (await _server.TransferLeadershipHereAsync(successor.Id).ConfigureAwait(false) is { } refusal)
+            AutopilotLog.NotHandedOver(_log, successor.Name, refusal);
+        else
+            AutopilotLog.HandingOver(_log, successor.Name);
     }
 
     private async Task SetVoteAsync(JudgedServer judged, bool isVoter)
@@ -185,6 +198,12 @@ internal static partial class AutopilotLog
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Demoting server, because it {Reason}: name={Name} id={Id}")]
     public static partial void Demoted(ILogger log, string reason, string name, string id);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Transferring leadership to a server with a disk: name={Name}")]
+    public static partial void HandingOver(ILogger log, string name);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Leadership not transferred yet: name={Name} reason={Reason}")]
+    public static partial void NotHandedOver(ILogger log, string name, string reason);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Vote of a server not changed yet: name={Name} reason={Reason}")]
     public static partial void VoteUnchanged(ILogger log, string name, string reason);

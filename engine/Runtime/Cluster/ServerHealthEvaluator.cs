@@ -55,11 +55,17 @@ internal static class ServerHealthEvaluator
     /// </summary>
     public static JudgedServer? DevToDemote(AutopilotState state)
     {
-        if (!state.Servers.Any(static server => server is { IsDev: false, IsVoter: true, IsHealthy: true }))
+        if (!state.Servers.Any(IsHealthyVoterWithDisk))
             return null;
         return state.Servers.Where(static server => server is { IsDev: true, IsVoter: true, IsLeader: false })
             .MinBy(static server => server.IsHealthy);
     }
+
+    /// <summary>Returns the server with a disk to which a -dev leader hands over, if any. Only a follower can lose its vote.</summary>
+    public static JudgedServer? SuccessorOfDev(AutopilotState state) =>
+        state.Servers.Any(static server => server is { IsDev: true, IsLeader: true })
+            ? state.Servers.FirstOrDefault(static server => IsHealthyVoterWithDisk(server) && server.LeavingFor is null)
+            : null;
 
     /// <summary>
     /// Returns the next leaving server to give up its vote, if any. It waits for others that stop with it. The voters never fall below
@@ -109,6 +115,8 @@ internal static class ServerHealthEvaluator
             .. state.Servers.Where(static server => server.IsVoter && IsGone(server)).OrderBy(static server => server.Status == MemberStatus.None ? 0 : 1).Take(mayGo),
         ];
     }
+
+    private static bool IsHealthyVoterWithDisk(JudgedServer server) => server is { IsDev: false, IsVoter: true, IsHealthy: true };
 
     private static bool IsCandidate(JudgedServer server) => server is { IsVoter: false, Status: MemberStatus.Alive, LeavingFor: null };
 

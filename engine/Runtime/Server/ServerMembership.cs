@@ -27,6 +27,9 @@ internal sealed class ServerMembership(ConsensusView consensus, LeaderClient lea
     /// <inheritdoc cref="ServerRuntime.ChangeServersAsync"/>
     public Task<string?> ChangeAsync(ClusterConfiguration servers) => raftLoop.RequestAsync(RaftEvent.ChangeServers(raftLoop.NowMs, servers));
 
+    /// <inheritdoc cref="ServerRuntime.TransferLeadershipHereAsync"/>
+    public Task<string?> BeginTransferAsync(string? id) => raftLoop.RequestAsync(RaftEvent.Transfer(raftLoop.NowMs, id));
+
     public Task<RaftConfiguration> ConfigurationHereAsync() => raftLoop.InspectAsync(raft => RaftConfiguration.Of(raft, raftLoop.NowMs));
 
     public async Task<string?> RemoveHereAsync(string id)
@@ -43,7 +46,7 @@ internal sealed class ServerMembership(ConsensusView consensus, LeaderClient lea
             throw new NotLeaderException();
         if (id.Length > 0 && !consensus.Now.Servers.Contains(id))
             return $"Could not find address for server id {id}";
-        return await raftLoop.RequestAsync(RaftEvent.Transfer(raftLoop.NowMs, id.Length == 0 ? null : id)).ConfigureAwait(false);
+        return await BeginTransferAsync(id.Length == 0 ? null : id).ConfigureAwait(false);
     }
 
     private static string? ReasonOf(ReadOnlyMemory<byte> answer) => answer.IsEmpty ? null : Encoding.UTF8.GetString(answer.Span);

@@ -298,6 +298,9 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public Task<string?> TransferLeadershipAsync(string? toServerId, CancellationToken cancellation) => _membership.TransferLeadershipAsync(toServerId, cancellation);
 
+    /// <summary>Like <see cref="TransferLeadershipAsync"/>, but never forwarded: a server that does not lead refuses.</summary>
+    internal Task<string?> TransferLeadershipHereAsync(string toServerId) => _membership.BeginTransferAsync(toServerId);
+
     /// <summary>Steps down and campaigns last, if this server leads. The reason goes to the log.</summary>
     public void GiveWay(string reason) => _raftLoop.Post(RaftEvent.GiveWay(_raftLoop.NowMs, reason));
 

@@ -104,6 +104,18 @@ public sealed class ServerHealthEvaluatorTests
         Assert.Equal(id, ServerHealthEvaluator.DevToDemote(state)?.Id);
     }
 
+    [Theory]
+    [InlineData("dev-leader", true, MemberStatus.Alive, "disk")]
+    [InlineData("dev-leader", false, MemberStatus.Alive, null)]
+    [InlineData("dev-leader", true, MemberStatus.Failed, null)]
+    [InlineData("leader", true, MemberStatus.Alive, null)]
+    public void Only_a_dev_leader_hands_over_to_a_healthy_voter_with_a_disk(string leader, bool isVoter, MemberStatus status, string? id)
+    {
+        AutopilotState state = Judge(Server(leader, isLeader: true), Server("dev-other"), Server("disk", isVoter: isVoter, status: status));
+
+        Assert.Equal(id, ServerHealthEvaluator.SuccessorOfDev(state)?.Id);
+    }
+
     [Fact]
     public void No_dead_voter_is_removed_while_another_is_leaving() => Assert.Empty(ServerHealthEvaluator.ToRemove(
         Judge(Server("a", isLeader: true), Server("b", status: MemberStatus.Failed), Leaving(Server("c"), 1)), s_rules));
