@@ -17,7 +17,7 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
     public async Task SendAsync(byte method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task answer = ReadAnswerAsync(reply, done.Token);
+        Task answer = ReadAnswerAsync(reply, LongestSilence(body, reply), done.Token);
         try
         {
             await SendFramesAsync(method, header, body, answer, cancellation).ConfigureAwait(false);
@@ -97,10 +97,19 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
         }
     }
 
-    private async Task ReadAnswerAsync(Stream? reply, CancellationToken cancellation)
+    /// <summary>
+    /// A read fails early, so that its caller can retry: after a partition TCP may stay silent for as long as the partition lasted. A
+    /// write cannot be repeated, and a paused server may still execute it. Without a reply, the server sends no heartbeats.
+    /// </summary>
+    private TimeSpan LongestSilence(Stream body, Stream? reply)
     {
-        // After a partition TCP may stay silent for as long as the partition lasted. An early error lets the caller retry sooner.
-        TimeSpan longestSilence = reply is not null ? options.UnacknowledgedTimeout : Timeout.InfiniteTimeSpan;
+        if (reply is null)
+            return Timeout.InfiniteTimeSpan;
+        return body == Stream.Null ? options.UnacknowledgedTimeout : options.StreamStallTimeout;
+    }
+
+    private async Task ReadAnswerAsync(Stream? reply, TimeSpan longestSilence, CancellationToken cancellation)
+    {
         using var silent = time.Deadline(Timeout.InfiniteTimeSpan);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(silent.Token, cancellation);
         FrameInput input = connection.Input;

@@ -48,8 +48,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
     private readonly List<string> _order = [];
-    private readonly Dictionary<string, CancellationTokenSource> _notGone = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, CancellationTokenSource> _notLeft = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CancellationTokenSource> _reads = new(StringComparer.Ordinal);
     private readonly ChangeSignal _changed = new();
     private readonly UsedCluster _cluster = new(time);
     private volatile string? _usedId;
@@ -122,7 +121,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             string failure;
             long sent = attempt == 1 ? start : time.GetTimestamp();
             // A write keeps its deadline even if its server is removed: autopilot also removes one that is only paused.
-            CancellationToken answers = isRead ? TokenOf(_notLeft, server.Id) : CancellationToken.None;
+            CancellationToken answers = isRead ? WhileUsed(server.Id) : CancellationToken.None;
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -182,7 +181,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     /// <summary>
     /// Sends a request with streams in both directions. Tries the next server only if one cannot be reached. Once a stream has begun, a
     /// part of the answer may already have been passed on. A request whose body is <see cref="Stream.Null"/> is a read, and ends when the
-    /// agent leaves its server. A write has no deadline, so it stays there until that server has left the cluster.
+    /// agent leaves its server. A write stays there, as in <see cref="AskAsync"/>.
     /// </summary>
     /// <exception cref="NoServersException">No server is known from gossip.</exception>
     /// <exception cref="IOException">No answer arrived, or only a part of it.</exception>
@@ -194,7 +193,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         for (int left = directory.All.Count; ; left--)
         {
             ServerAddress server = Choose() ?? throw new NoServersException();
-            CancellationToken answers = TokenOf(isRead ? _notLeft : _notGone, server.Id);
+            CancellationToken answers = isRead ? WhileUsed(server.Id) : CancellationToken.None;
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -233,7 +232,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     {
         ServerAddress server = ChooseForViews() ?? throw new NoServersException();
         _feedingId = server.Datacenter.Length > 0 ? server.Id : null;
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(TokenOf(_notLeft, server.Id), cancellation);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(WhileUsed(server.Id), cancellation);
         try
         {
             PartReceiver? receiver = pushed is null ? null : OnPush;
@@ -271,8 +270,8 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     }
 
     /// <summary>
-    /// Handles a change of a member. A failed server may only be paused: its writes keep their deadlines, and its reads are repeated
-    /// if another server can answer. One that has left ends its reads and streams.
+    /// Handles a change of a member. A failed server may only be paused, so its reads are repeated only if another server can
+    /// answer. One that has left ends its reads. Writes keep their deadlines.
     /// </summary>
     public void OnMember(MemberChange change)
     {
@@ -282,11 +281,9 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         if (directory.Find(gone.Id) is { Status: MemberStatus.Alive } current && current.Name != gone.Name)
             return;
         bool mayReturn = change.Kind == MemberChangeKind.Failed;
-        if (!mayReturn)
-            Cancel(_notGone, gone.Id);
         // A blocking query must not hide the loss of another datacenter.
         if (!mayReturn || directory.Find(gone.Id) is not { Datacenter: "" } || HasOtherThan(gone.Id))
-            Cancel(_notLeft, gone.Id);
+            EndReads(gone.Id);
         _changed.Raise();
     }
 
@@ -330,7 +327,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     internal void Leave(string id)
     {
         Failed(id);
-        Cancel(_notLeft, id);
+        EndReads(id);
     }
 
     private bool HasOtherThan(string id) => Living().Exists(server => server.Id != id);
@@ -361,21 +358,22 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private ServerAddress? ChooseForViews() =>
         _feedingId is { } id && directory.Find(id) is { Status: MemberStatus.Alive } feeding ? feeding.Target : Choose();
 
-    private CancellationToken TokenOf(Dictionary<string, CancellationTokenSource> sources, string id)
+    /// <summary>Returns a token that <see cref="EndReads"/> cancels.</summary>
+    private CancellationToken WhileUsed(string id)
     {
         lock (_gate)
         {
-            if (!sources.TryGetValue(id, out CancellationTokenSource? source))
-                sources[id] = source = new CancellationTokenSource();
+            if (!_reads.TryGetValue(id, out CancellationTokenSource? source))
+                _reads[id] = source = new CancellationTokenSource();
             return source.Token;
         }
     }
 
-    private void Cancel(Dictionary<string, CancellationTokenSource> sources, string id)
+    private void EndReads(string id)
     {
         CancellationTokenSource? ended;
         lock (_gate)
-            sources.Remove(id, out ended);
+            _reads.Remove(id, out ended);
         ended?.Cancel();
     }
 

@@ -123,21 +123,25 @@ public class StreamTests
         }
     }
 
-    [Fact]
-    public async Task A_stream_fails_if_the_server_stops_sending_signs_of_life()
+    [Theory]
+    [InlineData(false, 5)]
+    [InlineData(true, 60)]
+    public async Task A_stream_fails_if_the_server_stays_silent_and_a_write_waits_longer(bool isWrite, int seconds)
     {
         var time = new ManualTime();
         using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         silent.Start();
         await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Time = time });
         var to = new ServerAddress("", silent.LocalEndpoint.ToString()!);
-        Task asked = pair.Client.SendStreamAsync(to, ServerMethod.HttpStream, default, new MemoryStream(), new MemoryStream(), default);
+        Stream body = isWrite ? new MemoryStream() : Stream.Null;
+        Task asked = pair.Client.SendStreamAsync(to, ServerMethod.HttpStream, default, body, new MemoryStream(), default);
         using System.Net.Sockets.TcpClient accepted = await silent.AcceptTcpClientAsync();
         Stream stream = accepted.GetStream();
         await stream.ReadExactlyAsync(new byte[Hello.Preface.Length]);
         await Wire.ReadFrameAsync(stream);
         await stream.WriteAsync(Wire.Frame(FrameType.Welcome, 0, 0, new Welcome(Features.Required, "x", "x").Encode()));
         await Wire.ReadFrameAsync(stream);
+        long started = time.GetTimestamp();
 
         await Wire.UntilAsync(() =>
         {
@@ -145,6 +149,7 @@ public class StreamTests
             return asked.IsCompleted;
         });
 
+        Assert.True(time.GetElapsedTime(started) >= TimeSpan.FromSeconds(seconds));
         Assert.Contains("the server is silent", (await Assert.ThrowsAsync<ServerCallException>(() => asked)).Message, StringComparison.Ordinal);
     }
 

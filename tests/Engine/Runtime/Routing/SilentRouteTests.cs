@@ -93,6 +93,36 @@ public sealed class SilentRouteTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_streamed_write_outlasts_a_pause_and_the_removal_of_its_server()
+    {
+        TaskCompletionSource arrived = new(), resumed = new();
+        var callee = new ScriptedCallee
+        {
+            OnDuplex = async (body, reply, cancellation) =>
+            {
+                arrived.SetResult();
+                await resumed.Task;
+                await body.CopyToAsync(reply, cancellation);
+            },
+        };
+        // Its own clock stands still, so it sends no heartbeat.
+        _other = RpcPair.NewServer(new() { Time = new ManualTime(), ServerId = "id-2" }, callee);
+        _other.Start(new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 0));
+        _members = [ServerAt("id-2", $"{_other.EndPoint}")];
+        using MemoryStream value = new([1, 2, 3]), response = new();
+        Task write = _router.StreamAsync(ServerMethod.HttpStream, default, value, response, CancellationToken.None);
+        await arrived.Task;
+
+        await PassAsync(s_pause);
+        _members = [_members[0] with { Status = MemberStatus.Left }];
+        _router.OnMember(new MemberChange(MemberChangeKind.Left, _members[0]));
+        resumed.SetResult();
+
+        await write;
+        Assert.Equal([1, 2, 3], response.ToArray());
+    }
+
+    [Fact]
     public async Task A_write_stays_while_reads_and_new_writes_go_to_another_server()
     {
         Task<string> write = AskAsync(isRead: false), read = AskAsync(isRead: true);
