@@ -41,7 +41,8 @@ internal sealed class RpcServerConnection(
         using var handshake = new ServerHandshake(plain, identity, tls);
         try
         {
-            if ((_accepted = await GreetAsync(handshake).ConfigureAwait(false)) is null)
+            // Never continue on the listener's thread: another one may have ended the handshake already.
+            if ((_accepted = await GreetAsync(handshake).ConfigureAwait(ConfigureAwaitOptions.ForceYielding)) is null)
                 return;
             plain.ReadsOnLoop = _accepted.Hello.Lane is Lane.Calls or Lane.Messages;
             if (_accepted.Hello.Lane == Lane.Calls)
