@@ -203,30 +203,28 @@ internal sealed class WatchedConnections(TimeProvider time)
             connection.Dispose();
     }
 
-    /// <summary>Tries the addresses in their order, and begins behind the one that has failed last.</summary>
+    /// <summary>Races the addresses in their order, and begins behind the one that has failed last.</summary>
     private async Task<Socket> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
     {
         int first;
         lock (_gate)
             first = Array.IndexOf(addresses, _failed) + 1;
-        SocketException? failure = null;
-        foreach (IPAddress address in addresses[first..].Concat(addresses[..first]))
+        ConcurrentDictionary<Socket, IPAddress> connected = new();
+        Socket winner = await new AddressRace(time).ConnectAsync([.. addresses[first..], .. addresses[..first]], TryAsync, cancellation)
+            .ConfigureAwait(false);
+        lock (_gate)
+            _used = connected[winner];
+        return winner;
+
+        async Task<Socket> TryAsync(IPAddress address, CancellationToken lost)
         {
+            // If the time runs out, the next dial begins behind the last address that was tried.
             lock (_gate)
                 _used = address;
-            try
-            {
-                return await SystemResolver.ConnectAsync(address.ToString(), port, SocketType.Stream, cancellation).ConfigureAwait(false);
-            }
-            catch (SocketException error)
-            {
-                // That this machine lacks a family says nothing about the host.
-                if (failure is null || error.SocketErrorCode != SocketError.AddressFamilyNotSupported)
-                    failure = error;
-            }
+            Socket socket = await SystemResolver.ConnectAsync(address, port, SocketType.Stream, lost).ConfigureAwait(false);
+            connected[socket] = address;
+            return socket;
         }
-
-        throw failure ?? new SocketException((int)SocketError.HostNotFound);
     }
 
     /// <summary>The second try has the same limit, since it may meet the same server. Later ones take the link to be slow.</summary>

@@ -132,7 +132,11 @@ internal sealed class AgentContext(AgentSetup setup, AgentFailures failures)
         new(Config.NodeName, "", Config.Datacenter, Config.DefaultIntention.IsAllowed, Config.Dns.Domain.Trim('.'));
 
     /// <summary>Ends the agent, because an essential part has failed permanently.</summary>
-    public void Fail(Exception cause) => _died.TrySetResult(cause);
+    public void Fail(Exception cause)
+    {
+        if (_died.TrySetResult(cause))
+            Setup.Failed?.Invoke(cause);
+    }
 
     /// <summary>Replaces the configuration of the start after auto_config or a copy of files. Call it before the parts start.</summary>
     public void StartWith(AgentConfig config)

@@ -59,8 +59,16 @@ public sealed class AgentHost : IAsyncDisposable
     {
         var context = new AgentContext(setup);
         await using var starter = new AgentStarter(context);
-        await starter.PrepareAsync(isAlone: true, cancellation).ConfigureAwait(false);
-        return await starter.ServeAsync(AgentListeners.Of(context.Config), whenWhole: null, cancellation).ConfigureAwait(false);
+        try
+        {
+            await starter.PrepareAsync(isAlone: true, cancellation).ConfigureAwait(false);
+            return await starter.ServeAsync(AgentListeners.Of(context.Config), whenWhole: null, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (!cancellation.IsCancellationRequested)
+        {
+            context.Fail(cause);
+            throw;
+        }
     }
 
     /// <summary>Obeys a signal to leave the cluster, and stops everything except HTTP.</summary>

@@ -44,4 +44,7 @@ public sealed record AgentSetup(AgentConfig Config, ILoggerFactory Loggers, Time
 
     /// <summary>Set also outside systemd. Null if the agent shares its process: then no socket is passed on.</summary>
     internal Systemd? Systemd { get; init; }
+
+    /// <summary>Takes the cause when the agent or its start cannot go on, before any part is stopped. Optional.</summary>
+    public Action<Exception>? Failed { get; init; }
 }

@@ -17,7 +17,7 @@ def full_disk(host):
 
 
 def slow_disk(host, seconds):
-    """Delays each fsync and fdatasync. The end of the fault releases the calls that still wait."""
+    """Delays each sync, and each read and write of the scratch file. The end of the fault releases the calls that still wait."""
     if not seconds > 0:
         raise ValueError(f"a delay of {seconds} s is no fault")
     return host.disk.delays.holding(seconds)

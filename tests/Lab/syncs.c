@@ -1,11 +1,15 @@
-// Delays fsync and fdatasync with seccomp notifications. The driver loads this library, so its threads need no process of their own.
+// Delays fsync and fdatasync with seccomp notifications, and also the reads and writes of a server's scratch file, which is never synced.
+// The driver loads this library, so its threads need no process of their own.
 #define _GNU_SOURCE
+#include <limits.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -46,6 +50,13 @@ static int is_caller_alive(struct call *call) {
     return ioctl(call->syncs->listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) == 0;
 }
 
+static int is_delayed(const struct seccomp_notif *notice) {
+    if (notice->data.nr == SYS_fsync || notice->data.nr == SYS_fdatasync) return 1;
+    char link[64], path[PATH_MAX] = {0};
+    snprintf(link, sizeof link, "/proc/%u/fd/%d", notice->pid, (int)notice->data.args[0]);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/heap/records.") != NULL;
+}
+
 // Holds one call. It reads the delay again and again, because the fault may end meanwhile.
 static void *hold(void *argument) {
     struct call *call = argument;
@@ -67,7 +78,7 @@ static void *serve(void *argument) {
         struct seccomp_notif notice = {0};
         if (poll(&listener, 1, -1) < 1 || !(listener.revents & POLLIN)) continue;
         if (ioctl(syncs->listener, SECCOMP_IOCTL_NOTIF_RECV, &notice) != 0) continue;
-        if (syncs->delay_seconds == 0) {
+        if (syncs->delay_seconds == 0 || !is_delayed(&notice)) {
             release(syncs, notice.id);
             continue;
         }
@@ -82,6 +93,8 @@ static void *serve(void *argument) {
 struct syncs *intercept_syncs(void) {
     struct sock_filter rules[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_pread64, 4, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_pwrite64, 3, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_fsync, 2, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_fdatasync, 1, 0),
         BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW),

@@ -9,10 +9,10 @@ public partial class BlockingTests
     /// <summary>Each of these waits on a thread of its own, in a command, or for a task that has ended.</summary>
     private static readonly string[] s_mayBlock =
     [
-        "ApplyMemory", "ArchiveJobs", "FasterRowHeap", "FileAgentStore", "HeapCompaction", "Http1Connection", "IRecordHeap", "LoadedState",
-        "LogQueue", "LookupLane", "Pace", "PortableChild", "PublishedState", "ReadAheadBody", "RecordParts", "RestoreSender",
-        "S3Bucket", "ServerBackups", "SnapshotAgent", "ThreadParker", "ThreadWaitProbe", "ThrottledStream", "TiedProcess", "UdpLoop",
-        "ValuePrefetcher", "WindowsService",
+        "ApplyMemory", "ArchiveJobs", "BlockingThreads", "FasterRowHeap", "FileAgentStore", "HeapCompaction", "Http1Connection",
+        "IRecordHeap", "LoadedState", "LogQueue", "Pace", "PortableChild", "PublishedState", "ReadAheadBody", "RecordParts",
+        "RestoreSender", "RetryingDevice", "S3Bucket", "ServerBackups", "SnapshotAgent", "ThreadParker", "ThreadWaitProbe",
+        "ThrottledStream", "TiedProcess", "UdpLoop", "ValuePrefetcher", "WindowsService",
     ];
 
     /// <summary>A banned symbol cannot say this, because each await calls GetResult.</summary>

@@ -78,8 +78,6 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
             _loop = loop;
             _keptSilentTicks = dialer.IsServer ? 0 : ClientSilentTicks;
             _sender.SendsPieces = dialed.Input.TakesPieces = lane == Lane.Calls;
-            if (_sender.SendsPieces)
-                NodeStream.KeepQueueShort(dialed.Plain);
             _socket = NodeStream.SocketOf(dialed.Plain);
             RpcLog.Connected(log, to.Address, lane);
             WasOpened = true;

@@ -89,6 +89,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         LoopSocket? onLoop = loop is null ? null : new LoopSocket(socket);
         try
         {
+            UnsentBytes.Limit(socket);
             if (source?.AddressFamily == endPoint.AddressFamily)
                 BoundSocket.SetSource(socket, source);
             await (onLoop?.ConnectAsync(endPoint, loop!, cancellation) ?? socket.ConnectAsync(endPoint, cancellation).AsTask())

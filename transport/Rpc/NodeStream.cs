@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Rpc;
@@ -8,18 +7,6 @@ namespace Praetor.Transport.Rpc;
 internal sealed class NodeStream(AcceptedSocket socket) : SocketStream(socket)
 {
     private byte? _peeked;
-
-    /// <summary>
-    /// Lets the kernel take no more than a piece beyond what is on its way. It would queue megabytes, which no short frame can pass.
-    /// </summary>
-    /// <param name="plain">A connection between nodes, below TLS.</param>
-    public static void KeepQueueShort(Stream plain)
-    {
-        // Values from Linux, netinet/tcp.h.
-        const int TcpLevel = 6, NotSentLowWater = 25;
-        if (OperatingSystem.IsLinux())
-            SocketOf(plain)?.SetRawSocketOption(TcpLevel, NotSentLowWater, BitConverter.GetBytes(LongFrames.ShortBodyBytes));
-    }
 
     /// <summary>Returns the socket of a connection between nodes, below TLS.</summary>
     public static Socket? SocketOf(Stream plain) => (plain as NodeStream)?.Connection.Socket ?? (plain as NetworkStream)?.Socket;

@@ -45,8 +45,6 @@ internal sealed class RpcServerConnection(
             if ((_accepted = await GreetAsync(handshake).ConfigureAwait(ConfigureAwaitOptions.ForceYielding)) is null)
                 return;
             plain.ReadsOnLoop = _accepted.Hello.Lane is Lane.Calls or Lane.Messages;
-            if (_accepted.Hello.Lane == Lane.Calls)
-                NodeStream.KeepQueueShort(plain);
             await (plain.ReadsOnLoop ? ServeFramesAsync(_accepted) : ServeStreamAsync(_accepted)).ConfigureAwait(false);
         }
         catch (RpcDropException wrong)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
 
@@ -79,6 +80,7 @@ public sealed class BoundSocket : Socket
         {
             if (place is IPEndPoint { Address: var address } && address.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
+            UnsentBytes.Limit(socket);
             prepare?.Invoke(socket);
             socket.Bind(place);
             return socket;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
 
@@ -38,6 +39,7 @@ public sealed class LoopStream : AsyncStream
         var connection = new LoopSocket(new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Unspecified)) { IsLoad = true };
         try
         {
+            UnsentBytes.Limit(connection.Socket);
             BoundSocket.SetSharedSource(connection.Socket, from);
             await connection.ConnectAsync(to, loop, cancellation).ConfigureAwait(false);
             // The first object has not seen the connect, and so knows no addresses.

@@ -105,26 +105,28 @@ internal sealed class AgentProcess
 
     private async Task<int> ServeAsync(AgentHost host, CancellationToken cancellation)
     {
+        Task<Exception> died = Task.WhenAny(host.Died, _failures.Fatal).Unwrap();
         try
         {
             ShortageWatch.EndForThreads();
             if (!_start.Config.Server)
                 ShortageWatch.EndForMemory();
             ProcessLog.Running(_log);
-            return await WatchAsync(host, cancellation).ConfigureAwait(false);
+            return await WatchAsync(host, died, cancellation).ConfigureAwait(false);
         }
         finally
         {
             Task stopping = host.DisposeAsync().AsTask();
-            if (await EndsInTimeAsync(stopping).ConfigureAwait(false))
+            if (await EndsInTimeAsync(stopping, hasFailed: died.IsCompleted).ConfigureAwait(false))
                 await stopping.ConfigureAwait(false);
         }
     }
 
     /// <summary>Waits for parts that were told to stop. One that waits for a full or broken disk must not keep the process: its supervisor is to start it again.</summary>
-    private async Task<bool> EndsInTimeAsync(Task parts)
+    private async Task<bool> EndsInTimeAsync(Task parts, bool hasFailed = false)
     {
-        Task late = TimeProvider.System.Delay(ShutdownRules.StopLimit + _start.Config.Mesh.DrainTime);
+        TimeSpan limit = hasFailed ? ShutdownRules.FailureLimit : ShutdownRules.StopLimit;
+        Task late = TimeProvider.System.Delay(limit + _start.Config.Mesh.DrainTime);
         if (await Task.WhenAny(parts, late).ConfigureAwait(false) == parts)
             return true;
         ProcessLog.StopTimedOut(_log);
@@ -135,9 +137,11 @@ internal sealed class AgentProcess
     private async Task<AgentHost?> StartAsync(CancellationToken cancellation)
     {
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var failed = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
         var setup = new AgentSetup(_start.Config, _agentLog, TimeProvider.System, _start.Reload, SetLevel, _agentLog.Monitor)
         {
             ConfigPaths = _start.ConfigPaths,
+            Failed = cause => failed.TrySetResult(cause),
             Failures = _failures,
             Joined = _systemd.Ready,
             Lookups = _ownsProcess ? SystemResolver.Lookups : null,
@@ -153,7 +157,13 @@ internal sealed class AgentProcess
         bool wantsReload = false;
         while (!starting.IsCompleted)
         {
-            await Task.WhenAny(starting, _signals.Arrived.WaitToReadAsync(abandoned.Token).AsTask()).ConfigureAwait(false);
+            await Task.WhenAny(starting, failed.Task, _signals.Arrived.WaitToReadAsync(abandoned.Token).AsTask()).ConfigureAwait(false);
+            if (failed.Task.IsCompleted && !await EndsInTimeAsync(starting, hasFailed: true).ConfigureAwait(false))
+            {
+                ProcessLog.StartFailed(_log, (await failed.Task.ConfigureAwait(false)).Message);
+                return null;
+            }
+
             while (!starting.IsCompleted && _signals.Arrived.TryRead(out var signal))
             {
                 if (AgentSignals.AsksForMetrics(signal))
@@ -193,9 +203,8 @@ internal sealed class AgentProcess
     }
 
     /// <summary>Waits for what ends the agent.</summary>
-    private async Task<int> WatchAsync(AgentHost host, CancellationToken cancellation)
+    private async Task<int> WatchAsync(AgentHost host, Task<Exception> died, CancellationToken cancellation)
     {
-        Task<Exception> died = Task.WhenAny(host.Died, _failures.Fatal).Unwrap();
         while (true)
         {
             var signalled = _signals.Arrived.WaitToReadAsync(cancellation).AsTask();

@@ -24,10 +24,10 @@ internal static class AgentStores
         {
             ServerStores stores = directory is null
                 ? new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore())
-                : OpenFiles(directory, context.LogOf("agent.server.storage"), context.Fail, progress);
+                : OpenFiles(directory, context, progress);
             context.Keep(stores.Heap);
             context.Keep(stores.Log);
-            return stores with { Rows = FasterRowHeap.SettingsFor(HostShape.Current.MemoryBytes) };
+            return stores with { Rows = FasterRowHeap.SettingsFor(HostShape.Current.MemoryBytes, context.Memory.IsShort) };
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -52,14 +52,16 @@ internal static class AgentStores
             : DataMigrations.RaftDirectoryOf(config.Keys.Text("data_dir"));
     }
 
-    private static ServerStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck, StartProgress progress)
+    private static ServerStores OpenFiles(string directory, AgentContext context, StartProgress progress)
     {
+        ILogger logger = context.LogOf("agent.server.storage");
+        Action<IOException> onStuck = context.Fail;
         var snapshots = new FileSnapshotStore(Path.Combine(directory, "snapshots"), new Lz4StreamCompression(), logger);
         WriteAheadLog log = WriteAheadLog.Open(Path.Combine(directory, "wal"), new WriteAheadLogOptions(), logger, progress.VerifiedLog);
         try
         {
             // The log is locked, so no other process uses the directory, and the scratch file may be replaced.
-            var options = RecordHeapOptions.For(HostShape.Current.MemoryBytes);
+            RecordHeapOptions options = RecordHeapOptions.For(HostShape.Current.MemoryBytes) with { IsMemoryShort = context.Memory.IsShort };
             var alarm = new StateAlarm();
             var heap = FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck + alarm.Raise);
             var aside = new FileAsideStore(Path.Combine(directory, "comparison"));

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using Praetor.Core.Ports;
 using Praetor.Runtime.Outbound;
 using Praetor.Transport.Sockets;
 
@@ -33,20 +34,10 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
             return await DialAsync(new UnixDomainSocketEndPoint(host), null, useLoops, cancellation).ConfigureAwait(false);
         if (SystemResolver.AddressOf(host) is { } literal)
             return await DialAsync(new IPEndPoint(literal, port), null, useLoops, cancellation).ConfigureAwait(false);
-        var failure = new SocketException((int)SocketError.HostNotFound);
-        foreach (IPAddress address in await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false))
-        {
-            try
-            {
-                return await DialAsync(new IPEndPoint(address, port), null, useLoops, cancellation).ConfigureAwait(false);
-            }
-            catch (SocketException error)
-            {
-                failure = error;
-            }
-        }
-
-        throw failure;
+        IPAddress[] addresses = await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false);
+        return await SystemResolver.Race
+            .ConnectAsync(addresses, (address, lost) => DialAsync(new IPEndPoint(address, port), null, useLoops, lost), cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Connects to an address. <paramref name="from"/> is the source address; if it is null, the kernel chooses.</summary>
@@ -57,6 +48,7 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
         var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
+            UnsentBytes.Limit(socket);
             BoundSocket.SetSharedSource(socket, from);
             await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
             return new Link(socket, null);

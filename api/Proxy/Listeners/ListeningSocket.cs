@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Ports;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Listeners;
@@ -30,6 +31,7 @@ internal static class ListeningSocket
                 return null;
             Socket found = inherited[at];
             inherited.RemoveAt(at);
+            UnsentBytes.Limit(found);
             return found;
         }
     }

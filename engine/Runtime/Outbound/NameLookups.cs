@@ -10,6 +10,8 @@ namespace Praetor.Runtime.Outbound;
 /// </summary>
 public sealed class NameLookups
 {
+    private const string ThreadName = "name lookup";
+
     /// <summary>Further names count as new at each lookup.</summary>
     private const int MaxRemembered = 16 * 1024;
 
@@ -34,7 +36,7 @@ public sealed class NameLookups
     /// <summary>When each lookup that is under way in <see cref="_ofAnswered"/> was asked for.</summary>
     private readonly Dictionary<string, long> _askedAgain = [];
 
-    private readonly LookupLane _ofAnswered, _ofSurvivors, _ofNew, _ofDead, _ofListed;
+    private readonly BlockingThreads _ofAnswered, _ofSurvivors, _ofNew, _ofDead, _ofListed;
     private readonly Func<string, IPAddress[]> _lookUp;
     private readonly Func<string, bool> _isListed;
     private readonly TimeProvider _time;
@@ -50,11 +52,11 @@ public sealed class NameLookups
         _lookUp = lookUp;
         _isListed = isListed;
         _time = time;
-        _ofAnswered = new LookupLane(threads);
-        _ofNew = new LookupLane(threads);
-        _ofSurvivors = new LookupLane(Math.Max(threads / 4, 1));
-        _ofDead = new LookupLane(Math.Max(threads / 4, 1));
-        _ofListed = new LookupLane(2);
+        _ofAnswered = new BlockingThreads(ThreadName, threads);
+        _ofNew = new BlockingThreads(ThreadName, threads);
+        _ofSurvivors = new BlockingThreads(ThreadName, Math.Max(threads / 4, 1));
+        _ofDead = new BlockingThreads(ThreadName, Math.Max(threads / 4, 1));
+        _ofListed = new BlockingThreads(ThreadName, 2);
     }
 
     /// <summary>The first of the names whose last lookup has lately had no answer; null if there is none.</summary>
@@ -80,7 +82,7 @@ public sealed class NameLookups
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<IPAddress[]>(cancellation);
         TaskCompletionSource<IPAddress[]> result;
-        LookupLane lane;
+        BlockingThreads lane;
         lock (_gate)
         {
             if (_underWay.TryGetValue(name, out Task<IPAddress[]>? shared))
@@ -108,7 +110,7 @@ public sealed class NameLookups
         return result.Task.WaitAsync(cancellation);
     }
 
-    private LookupLane LaneOf(string name)
+    private BlockingThreads LaneOf(string name)
     {
         if (!_answered.TryGetValue(name, out long answeredAt))
             return _dead.ContainsKey(name) ? _ofDead : _ofNew;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Core;
 using Praetor.Core.Codec;
+using Praetor.Core.Ports;
 
 namespace Praetor.Runtime.Outbound;
 
@@ -16,6 +17,9 @@ public static class SystemResolver
 
     /// <summary>The lookups of this process.</summary>
     public static NameLookups Lookups { get; } = Create(new SystemFiles());
+
+    /// <summary>Chooses among the addresses of a name, in real time.</summary>
+    public static AddressRace Race { get; } = new(TimeProvider.System);
 
     /// <summary>Returns the addresses of a host. One that is an address never waits.</summary>
     /// <exception cref="SocketException">It has none.</exception>
@@ -35,32 +39,22 @@ public static class SystemResolver
     /// <exception cref="SocketException">None does.</exception>
     public static async Task<Socket> ConnectAsync(string host, int port, SocketType type, CancellationToken cancellation)
     {
-        SocketException? failure = null;
-        foreach (IPAddress address in await ResolveAsync(host.Trim('[', ']'), cancellation).ConfigureAwait(false))
-        {
-            try
-            {
-                var target = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
-                return await ConnectAsync(target, type, cancellation).ConfigureAwait(false);
-            }
-            catch (SocketException error)
-            {
-                // That this machine lacks a family says nothing about the host.
-                if (failure is null || error.SocketErrorCode != SocketError.AddressFamilyNotSupported)
-                    failure = error;
-            }
-        }
-
-        throw failure ?? new SocketException((int)SocketError.HostNotFound);
+        IPAddress[] addresses = await ResolveAsync(host.Trim('[', ']'), cancellation).ConfigureAwait(false);
+        return await Race.ConnectAsync(addresses, (address, lost) => ConnectAsync(address, port, type, lost), cancellation)
+            .ConfigureAwait(false);
     }
 
-    private static async Task<Socket> ConnectAsync(IPEndPoint target, SocketType type, CancellationToken cancellation)
+    /// <summary>Connects to one address.</summary>
+    /// <exception cref="SocketException">It does not accept.</exception>
+    public static async Task<Socket> ConnectAsync(IPAddress address, int port, SocketType type, CancellationToken cancellation)
     {
+        var target = new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, port);
         var socket = new Socket(target.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
         try
         {
             if (type == SocketType.Stream)
                 socket.NoDelay = true;
+            UnsentBytes.Limit(socket);
             await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
             return socket;
         }

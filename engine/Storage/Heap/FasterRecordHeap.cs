@@ -4,7 +4,6 @@ using System.Numerics;
 using FASTER.core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Win32.SafeHandles;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Ports;
@@ -19,6 +18,9 @@ namespace Praetor.Storage.Heap;
 /// <param name="IndexBytes">Size of the hash index, most of which stays untouched while there are few records. A power of two.</param>
 public sealed record RecordHeapOptions(long LeastMemoryBytes = 8L << 20, long MostMemoryBytes = 1L << 30, int PageBytes = 256 << 10, int IndexBytes = 4 << 20)
 {
+    /// <summary>Returns true while the process is short of memory. The records then get no further page.</summary>
+    public Func<bool> IsMemoryShort { get; init; } = static () => false;
+
     /// <summary>Sizes for a process with this much available memory.</summary>
     public static RecordHeapOptions For(long availableBytes) => new(MostMemoryBytes: new HostShape(availableBytes).ValueMemoryBytes);
 
@@ -74,8 +76,8 @@ public sealed class FasterRecordHeap : IRecordHeap
             // Records never change in place, so the mutable part of the log can be small.
             MutableFraction = 0.1,
         }, NoCheckpoints.Settings, variableLengthStructSettings: lengths);
-        _memory = new HeapMemory(_store, options);
-        _compaction = new HeapCompaction(_store, _device, options, NewSession);
+        _memory = new HeapMemory(_store, _device, options);
+        _compaction = new HeapCompaction(_store, _device, _memory, options, NewSession);
         _sessions = new SessionPool<Session>(NewSession);
         _writer = NewSession();
     }
@@ -101,13 +103,9 @@ public sealed class FasterRecordHeap : IRecordHeap
         if (Directory.Exists(directory))
             Directory.Delete(directory, recursive: true);
         DurableFile.CreateDirectory(directory);
-        string records = Path.Combine(directory, "records");
-        // The device uses the first file as it is. It creates further files with the process's umask; the permissions of the directory
-        // protect those.
-        using (SafeFileHandle first = File.OpenHandle(records + ".0", FileMode.CreateNew, FileAccess.Write))
-            DurableFile.MakePrivate(first);
-        IDevice file = Devices.CreateLogDevice(records, preallocateFile: false, deleteOnClose: true);
-        return new FasterRecordHeap(file, options, TimeProvider.System, logger ?? NullLogger.Instance, onStuck ?? (static _ => { }));
+        logger ??= NullLogger.Instance;
+        var file = new ScratchFile(Path.Combine(directory, "records"), logger);
+        return new FasterRecordHeap(file, options, TimeProvider.System, logger, onStuck ?? (static _ => { }));
     }
 
     /// <inheritdoc/>
@@ -345,7 +343,6 @@ public sealed class FasterRecordHeap : IRecordHeap
         Volatile.Write(ref _count, _sizes.Count);
         Volatile.Write(ref _liveBytes, _liveBytes + bytes);
         _liveLogBytes += logBytes;
-        _memory.Fit(_liveLogBytes);
         _device.CountWriterStep();
     }
 
@@ -362,7 +359,11 @@ public sealed class FasterRecordHeap : IRecordHeap
         return piece;
     }
 
-    private void Write(long key, byte kind, ReadOnlySpan<byte> bytes) => HeapValue.Write(_writer, key, kind, bytes, isChecked: true);
+    private void Write(long key, byte kind, ReadOnlySpan<byte> bytes)
+    {
+        HeapValue.Write(_writer, key, kind, bytes, isChecked: true);
+        _memory.Fit(_liveLogBytes);
+    }
 
     /// <summary>
     /// Size of a record in the log: FASTER's header, the id, a length, our header and the content, rounded up to eight bytes. Ignores the

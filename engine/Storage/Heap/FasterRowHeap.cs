@@ -29,6 +29,9 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     /// <summary>The log may exceed its rows by this share. A step scans enough to keep that if all old rows live.</summary>
     private const int SlackShare = 4;
 
+    /// <summary>The same while memory is short. Changed rows claim none, so their garbage must not fill a full heap.</summary>
+    private const int ShortSlackShare = 16;
+
     private const int LeastSlackBytes = 1 << 20;
 
     [ThreadStatic]
@@ -42,6 +45,9 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     private long _loggedBytes;
     private int _sinceStep;
 
+    /// <summary>Returns true while the process is short of memory. Optional.</summary>
+    public Func<bool>? IsMemoryShort { get; init; }
+
     /// <summary>Total size of all rows.</summary>
     internal long LiveBytes { get; private set; }
 
@@ -49,8 +55,8 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     public long MemoryBytes => _plainBytes + (_log?.Store.Log.MemorySizeBytes ?? 0);
 
     /// <summary>Settings for a process with this much memory.</summary>
-    public static RowSettings SettingsFor(long availableBytes) =>
-        new(() => new FasterRowHeap(availableBytes), MemoryLedger.OfProcess.Reads, RunOnThreads);
+    public static RowSettings SettingsFor(long availableBytes, Func<bool>? isMemoryShort = null) =>
+        new(() => new FasterRowHeap(availableBytes) { IsMemoryShort = isMemoryShort }, MemoryLedger.OfProcess.Reads, RunOnThreads);
 
     /// <inheritdoc/>
     public void Put(int slot, ReadOnlySpan<byte> row)
@@ -74,8 +80,10 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         _log.NoteBoundary();
         _lengths[slot] = row.Length;
         _loggedBytes += row.Length + OverheadBytes;
-        if ((_sinceStep += row.Length + OverheadBytes) >= StepBytes)
-            Compact((SlackShare + 2) * Interlocked.Exchange(ref _sinceStep, 0));
+        if ((_sinceStep += row.Length + OverheadBytes) < StepBytes)
+            return;
+        int share = IsMemoryShort?.Invoke() == true ? ShortSlackShare : SlackShare;
+        Compact((share + 2) * Interlocked.Exchange(ref _sinceStep, 0), share);
     }
 
     /// <inheritdoc/>
@@ -94,7 +102,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     public ReadOnlySpan<byte> Read(int slot) => _lengths[slot] < 0 ? _plain[slot] : _log!.Read(slot, t_row ??= new byte[MaxLoggedBytes]);
 
     /// <inheritdoc/>
-    public bool Compact() => Compact(2 << 20);
+    public bool Compact() => Compact(2 << 20, SlackShare);
 
     // The apply loop waits for them. They are not on the thread pool, which a running follower needs for its requests.
     private static void RunOnThreads(Action[] jobs)
@@ -104,10 +112,10 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         Task.WhenAll(running).GetAwaiter().GetResult();
     }
 
-    private bool Compact(int bytes)
+    private bool Compact(int bytes, int slackShare)
     {
         if (_log is not { Store.Log: var log } rows
-            || log.TailAddress - log.BeginAddress <= _loggedBytes + (_loggedBytes / SlackShare) + LeastSlackBytes)
+            || log.TailAddress - log.BeginAddress <= _loggedBytes + (_loggedBytes / slackShare) + LeastSlackBytes)
             return false;
         long until = rows.BoundaryFrom(log.BeginAddress + bytes);
         return until > log.BeginAddress && rows.Writer.Compact(until, CompactionType.Lookup, new Freed(this)) > 0;

@@ -8,7 +8,8 @@ namespace Praetor.Storage.Heap;
 /// records move to the tail, and the part is dropped. Runs on its own thread, which starts when it is first needed.
 /// </summary>
 internal sealed class HeapCompaction(
-    FasterKV<long, SpanByte> store, RetryingDevice device, RecordHeapOptions options, Func<Session> newSession) : IDisposable
+    FasterKV<long, SpanByte> store, RetryingDevice device, HeapMemory memory, RecordHeapOptions options, Func<Session> newSession)
+    : IDisposable
 {
     /// <summary>
     /// Number of pages per step. Live records move to the tail at once, and writers wait if the tail runs ahead of the disk. Steps are
@@ -73,6 +74,7 @@ internal sealed class HeapCompaction(
                 {
                     session.Compact(EndOfStep(), CompactionType.Lookup, default(Verified));
                     store.Log.Truncate();
+                    memory.AwaitFile();
                     if (_stopping.Token.WaitHandle.WaitOne(s_breath))
                         return;
                 }

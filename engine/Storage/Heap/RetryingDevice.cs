@@ -24,6 +24,8 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
 
     private readonly DutyState _writing = new("heap file");
     private readonly Duties _duties = new(time);
+    private readonly object _writesGate = new();
+    private int _writes;
     private long _writerSteps;
     private int _isFailing;
     private int _isReadFailing;
@@ -50,23 +52,47 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         file.Initialize(segmentSize, epoch, omitSegmentIdFromFilename);
     }
 
-    public override void WriteAsync(IntPtr sourceAddress, int segmentId, ulong destinationAddress, uint numBytesToWrite, DeviceIOCompletionCallback callback, object context) =>
-        _duties.Track(
-            "heap write",
-            WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context),
-            isVital: true);
+    public override void WriteAsync(
+        IntPtr sourceAddress, int segmentId, ulong destinationAddress, uint numBytesToWrite, DeviceIOCompletionCallback callback,
+        object context)
+    {
+        lock (_writesGate)
+            _writes++;
+        _duties.Track("heap write", WriteAndCountAsync(), isVital: true);
+
+        async Task WriteAndCountAsync()
+        {
+            try
+            {
+                await WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context)
+                    .ConfigureAwait(false);
+            }
+            finally
+            {
+                lock (_writesGate)
+                {
+                    _writes--;
+                    Monitor.PulseAll(_writesGate);
+                }
+            }
+        }
+    }
+
+    /// <summary>Blocks until the file has all pages that were given to it. Only for the heap's writer and its compaction.</summary>
+    public void AwaitWrites()
+    {
+        lock (_writesGate)
+        {
+            while (_writes > 0)
+                Monitor.Wait(_writesGate);
+        }
+    }
 
     public override void ReadAsync(int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context) =>
         Read(new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context), pauses: 0);
 
     public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>
-        file.RemoveSegmentAsync(segment, removed =>
-        {
-            // The file's device hides this error.
-            if (File.Exists(PathOf(segment)))
-                StorageLog.HeapNotRemoved(logger, PathOf(segment));
-            callback(removed);
-        }, result);
+        file.RemoveSegmentAsync(segment, callback, result);
 
     /// <summary>Stops repeating failed writes and reads, because their memory is about to be released.</summary>
     public void Close() => _duties.Dispose();

@@ -20,7 +20,7 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
 
     public RecordHeapOnFailingDiskTests()
     {
-        _disk = new FailingDevice(Devices.CreateLogDevice(Path.Combine(_directory.Path, "records"), deleteOnClose: true));
+        _disk = new FailingDevice(new ScratchFile(Path.Combine(_directory.Path, "records"), _log));
         var options = new RecordHeapOptions(LeastMemoryBytes: 1 << 20, MostMemoryBytes: 1 << 20, PageBytes: 64 << 10);
         _heap = new FasterRecordHeap(_disk, options, _time, _log, cause => _stuck.TrySetResult(cause));
     }

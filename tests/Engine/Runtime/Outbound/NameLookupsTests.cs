@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
@@ -141,7 +142,7 @@ public sealed class NameLookupsTests : IDisposable
     {
         AskForDead(Threads);
         await Wire.UntilAsync(() => _asked.Count == Threads);
-        AskForDead(Threads + LookupLane.MaxWaiting);
+        AskForDead(Threads + BlockingThreads.MaxWaiting);
 
         var refusal = await Assert.ThrowsAsync<SocketException>(() => ResolveAsync("living"));
         Assert.Equal(SocketError.TryAgain, refusal.SocketErrorCode);

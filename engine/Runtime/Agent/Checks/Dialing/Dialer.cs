@@ -1,19 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
-using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Runtime.Agent.Checks.Dialing;
 
-/// <summary>
-/// Connects TCP sockets for checks. Of a name with several addresses any one suffices: a further address is tried when the ones
-/// before have failed or have been silent for <see cref="StaggerMs"/>. Failures are <see cref="DialException"/>s.
-/// </summary>
+/// <summary>Connects TCP sockets for checks, to any address of a name. Failures are <see cref="DialException"/>s.</summary>
 internal sealed class Dialer(TimeProvider time)
 {
-    private const int StaggerMs = 300;
     private const int MaxAddresses = 16;
+
+    private readonly AddressRace _race = new(time) { ThrowsFirstFailure = true };
 
     /// <summary>A port that is tried at 127.0.0.1 if the target refuses it. Optional.</summary>
     public int? PortAlsoOnLoopback { get; init; }
@@ -27,9 +24,8 @@ internal sealed class Dialer(TimeProvider time)
         var addresses = await ResolveAsync("tcp", target.Host, deadline).ConfigureAwait(false);
         try
         {
-            return addresses.Length == 1
-                ? await ConnectOneAsync(new IPEndPoint(addresses[0], target.Port), deadline).ConfigureAwait(false)
-                : await ConnectAnyAsync(addresses, target.Port, deadline).ConfigureAwait(false);
+            return await _race.ConnectAsync(addresses, (address, lost) => ConnectOneAsync(new(address, target.Port), lost), deadline)
+                .ConfigureAwait(false);
         }
         catch (DialException failure) when (failure.Kind == DialFailure.Refused && target.Port == PortAlsoOnLoopback)
         {
@@ -88,51 +84,6 @@ internal sealed class Dialer(TimeProvider time)
             throw error is not SocketException failed ? new DialException($"dial tcp {target}: i/o timeout")
                 : new DialException(SocketErrors.Dial("tcp", target.ToString(), failed),
                     failed.SocketErrorCode == SocketError.ConnectionRefused ? DialFailure.Refused : DialFailure.Other);
-        }
-    }
-
-    private async Task<Socket> ConnectAnyAsync(IPAddress[] addresses, int port, CancellationToken deadline)
-    {
-        using var losers = CancellationTokenSource.CreateLinkedTokenSource(deadline);
-        var attempts = new List<Task<Socket>>(addresses.Length);
-        Socket? winner = null;
-        DialException? firstError = null;
-        for (var started = 0; winner is null && (started < addresses.Length || attempts.Count > 0);)
-        {
-            if (started < addresses.Length)
-                attempts.Add(ConnectOneAsync(new IPEndPoint(addresses[started++], port), losers.Token));
-
-            var stagger = started < addresses.Length ? TimeSpan.FromMilliseconds(StaggerMs) : Timeout.InfiniteTimeSpan;
-            // The deadline ends the attempts. If it ended this delay too, the loop would spin until they have ended.
-            using var staggerEnd = new CancellationTokenSource();
-            var ended = await Task.WhenAny([.. attempts, time.Delay(stagger, staggerEnd.Token)]).ConfigureAwait(false);
-            await staggerEnd.CancelAsync().ConfigureAwait(false);
-            if (ended is not Task<Socket> attempt)
-                continue;
-            attempts.Remove(attempt);
-            try
-            {
-                winner = await attempt.ConfigureAwait(false);
-            }
-            catch (DialException error)
-            {
-                firstError ??= error;
-            }
-        }
-
-        await losers.CancelAsync().ConfigureAwait(false);
-        await DiscardAsync(attempts).ConfigureAwait(false);
-        return winner ?? throw firstError!;
-    }
-
-    /// <summary>The losers are cancelled already; one that connected all the same is closed.</summary>
-    private static async Task DiscardAsync(List<Task<Socket>> attempts)
-    {
-        foreach (var attempt in attempts)
-        {
-            await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (attempt.IsCompletedSuccessfully)
-                (await attempt.ConfigureAwait(false)).Dispose();
         }
     }
 }

@@ -1,14 +1,19 @@
-using Praetor.Core.Background;
+namespace Praetor.Core.Background;
 
-namespace Praetor.Runtime.Outbound;
+#pragma warning disable RS0030 // The one place in this project that starts threads.
 
-/// <summary>Runs blocking lookups in their order, on a bounded number of threads. A thread ends when it has no work. Thread-safe.</summary>
-internal sealed class LookupLane(int maxThreads)
+/// <summary>
+/// Runs blocking calls in their order, on a bounded number of threads, so that they hold no thread of the shared pool. A thread ends when
+/// it has no work. Thread-safe.
+/// </summary>
+/// <param name="name">The name of the threads.</param>
+/// <param name="maxThreads">The most that exist at once.</param>
+public sealed class BlockingThreads(string name, int maxThreads)
 {
-    /// <summary>No lookup is added to so many.</summary>
+    /// <summary>No call is added to so many.</summary>
     public const int MaxWaiting = 16 * 1024;
 
-    /// <summary>So many threads wait for more work, for <see cref="LingerMs"/>, so that frequent lookups start none.</summary>
+    /// <summary>So many threads wait for more work, for <see cref="LingerMs"/>, so that frequent calls start none.</summary>
     private const int MaxIdle = 2;
     private const int LingerMs = 2000;
     private const int StackBytes = 512 * 1024;
@@ -21,7 +26,7 @@ internal sealed class LookupLane(int maxThreads)
     /// <summary>The threads that exist now.</summary>
     public int Threads => Volatile.Read(ref _threads);
 
-    /// <summary>True if a further lookup would wait for an earlier one.</summary>
+    /// <summary>True if a further call would wait for an earlier one.</summary>
     public bool IsFull
     {
         get
@@ -31,8 +36,8 @@ internal sealed class LookupLane(int maxThreads)
         }
     }
 
-    /// <summary>Takes a lookup, which must not throw. Returns false if too many wait, or if the system gives no thread.</summary>
-    public bool TryAdd(Action lookup)
+    /// <summary>Takes a call, which must not throw. Returns false if too many wait, or if the system gives no thread.</summary>
+    public bool TryAdd(Action call)
     {
         lock (_waiting)
         {
@@ -40,7 +45,7 @@ internal sealed class LookupLane(int maxThreads)
                 _threads++;
             if (_threads == 0 || _waiting.Count >= MaxWaiting)
                 return false;
-            _waiting.Enqueue(lookup);
+            _waiting.Enqueue(call);
             Monitor.Pulse(_waiting);
             return true;
         }
@@ -51,7 +56,7 @@ internal sealed class LookupLane(int maxThreads)
         try
         {
             using var spare = SpareThread.Starting();
-            new Thread(Work, StackBytes) { IsBackground = true, Name = "name lookup" }.UnsafeStart();
+            new Thread(Work, StackBytes) { IsBackground = true, Name = name }.UnsafeStart();
             return true;
         }
         catch (Exception refused) when (refused is OutOfMemoryException or ThreadStartException)
@@ -62,11 +67,11 @@ internal sealed class LookupLane(int maxThreads)
 
     private void Work()
     {
-        while (Take() is { } lookup)
+        while (Take() is { } call)
         {
             try
             {
-                lookup();
+                call();
             }
             catch (OutOfMemoryException)
             {
@@ -75,15 +80,15 @@ internal sealed class LookupLane(int maxThreads)
         }
     }
 
-    /// <summary>Returns the next lookup, or null if this thread must end.</summary>
+    /// <summary>Returns the next call, or null if this thread must end.</summary>
     private Action? Take()
     {
         lock (_waiting)
         {
             if (_waiting.Count == 0 && _idle < MaxIdle)
                 Linger();
-            if (_waiting.TryDequeue(out Action? lookup))
-                return lookup;
+            if (_waiting.TryDequeue(out Action? call))
+                return call;
             _threads--;
             return null;
         }
