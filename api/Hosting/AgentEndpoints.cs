@@ -21,6 +21,7 @@ internal static class AgentEndpoints
             Agent = agent,
             Dns = dns,
             Consensus = datacenter.Consensus,
+            Memory = context.Memory,
             Server = datacenter.Server,
             IsRunning = () => !context.Stopping.IsCancellationRequested && !context.Died.IsCompleted,
             KnownServers = () => pools.Servers.All.Count,

@@ -128,6 +128,7 @@ internal sealed class ClientAgent : IDatacenter
         var meters = new HttpMeters(_context.Meter, _context.Config.NodeName);
         return new ApiServices(null, options, _context.Time, _context.Loggers, meters)
         {
+            Budgets = new HttpBudgets(options, _context.Memory),
             StalledReaders = _context.Memory.Readers,
             Callers = _callers,
             Views = _views,

@@ -353,7 +353,7 @@ public sealed partial class ApiRequest
             if (body.Length > MaxLoopBytes && EventLoop.Current is not null)
                 await Task.Yield();
             StartResponse();
-            await WriteLongAsync(body, hold).ConfigureAwait(false);
+            await (_bodyClaim is null ? WriteLongAsync(body, hold) : WriteWatchedAsync(body, hold, _bodyClaim)).ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using Praetor.Api.Http.Fairness;
@@ -9,7 +7,6 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
-using Praetor.Core.State.Uploads;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http;
@@ -21,9 +18,6 @@ namespace Praetor.Api.Http;
 [SuppressMessage("Design", "CA1001", Justification = "The end of each request releases its buffers.")]
 public sealed partial class ApiRequest
 {
-    /// <summary>The most memory that a body takes before it has arrived: an announced length is only a promise.</summary>
-    internal const int MaxFirstBodyBytes = 64 * 1024;
-
     private const int KeptTailBytes = 4096;
 
     /// <summary>The time of <see cref="LimitTransfer"/>.</summary>
@@ -34,8 +28,6 @@ public sealed partial class ApiRequest
     private byte[] _tail = [];
     private int _tailLength;
     private string? _path;
-    private byte[]? _readBody;
-    private PooledBuffer? _heldBody;
     private string? _tailText;
     private IReadState? _state;
 
@@ -176,7 +168,7 @@ public sealed partial class ApiRequest
         Authorizer rights = Caller.Authorizer;
         if (!ReferenceEquals(rights, Authorizer.Everything))
             Caller.RefuseIfMissing(command.MissingRight(rights, root));
-        return command.EncodeFor(Caller.AccessorId, tailLength);
+        return Claimed(command.EncodeFor(Caller.AccessorId, tailLength));
     }
 
     /// <summary>Writes a command to the log. If the state refuses it, answers 500 with the reason and returns null.</summary>
@@ -217,103 +209,8 @@ public sealed partial class ApiRequest
         return own;
     }
 
-    /// <summary>The request body. Nothing is read ahead beyond one buffer.</summary>
-    public PipeReader BodyReader => _exchange.Body;
-
     /// <summary>Null unless a part of this process has sent the request.</summary>
     internal OwnCall? Own => (_exchange as ForwardedCall)?.Own;
-
-    /// <summary>The body after it was read, to pass the request on; empty before. Valid until the request ends.</summary>
-    internal ReadOnlyMemory<byte> AlreadyRead => _heldBody?.Memory ?? _readBody;
-
-    /// <summary>Reads the whole body for <see cref="AlreadyRead"/>, into pooled memory. False if it is longer than the limit.</summary>
-    internal async ValueTask<bool> HoldBodyAsync(int limitBytes)
-    {
-        const int LeastBytes = 256;
-        if (ContentLength > limitBytes || AlreadyRead.Length > limitBytes)
-            return false;
-        if (_readBody is not null || _heldBody is not null)
-            return true;
-        _heldBody = new PooledBuffer((int)Math.Clamp(ContentLength ?? 0, LeastBytes, MaxFirstBodyBytes));
-        if (await ReadBodyAsync(_heldBody, limitBytes).ConfigureAwait(false))
-            return true;
-        _heldBody.Release();
-        _heldBody = null;
-        return false;
-    }
-
-    /// <summary>
-    /// Reads the whole body; null if it is longer than <paramref name="limitBytes"/>. Empty without a body. A second call returns the same bytes.
-    /// </summary>
-    public async ValueTask<byte[]?> ReadBodyAsync(int limitBytes)
-    {
-        if (ContentLength > limitBytes || AlreadyRead.Length > limitBytes)
-            return null;
-        _readBody ??= _heldBody?.Span.ToArray();
-        if (_readBody is not null)
-            return _readBody;
-        PipeReader reader = BodyReader;
-        while (true)
-        {
-            ReadResult read = await reader.ReadAsync().ConfigureAwait(false);
-            ReadOnlySequence<byte> buffer = read.Buffer;
-            if (buffer.Length > limitBytes)
-            {
-                reader.AdvanceTo(buffer.End);
-                return null;
-            }
-            if (read.IsCompleted)
-            {
-                byte[] body = buffer.ToArray();
-                reader.AdvanceTo(buffer.End);
-                _readBody = body;
-                Bill.ReceivedBytes = body.Length;
-                return body;
-            }
-            reader.AdvanceTo(buffer.Start, buffer.End);
-        }
-    }
-
-    /// <summary>Reads the whole body into a writer; false if it is longer than <paramref name="limitBytes"/>.</summary>
-    public async ValueTask<bool> ReadBodyAsync(IBufferWriter<byte> target, long limitBytes)
-    {
-        PipeReader reader = BodyReader;
-        long total = 0;
-        while (true)
-        {
-            ReadResult read = await reader.ReadAsync().ConfigureAwait(false);
-            total += read.Buffer.Length;
-            Bill.ReceivedBytes = total;
-            bool fits = total <= limitBytes;
-            try
-            {
-                foreach (ReadOnlyMemory<byte> segment in fits ? read.Buffer : default)
-                    target.Write(segment.Span);
-            }
-            finally
-            {
-                // The writer may refuse the bytes. The connection must stay readable for the answer.
-                reader.AdvanceTo(read.Buffer.End);
-            }
-            if (!fits || read.IsCompleted)
-                return fits;
-        }
-    }
-
-    /// <summary>True if the body is longer than a small value. Waits for so much of a chunked body, and leaves it unread.</summary>
-    internal ValueTask<bool> HasLargeBodyAsync() => ContentLength is { } length ? new(length > UploadLimits.SmallValueBytes) : PeekLargeBodyAsync();
-
-    private async ValueTask<bool> PeekLargeBodyAsync()
-    {
-        while (true)
-        {
-            ReadResult read = await BodyReader.ReadAsync().ConfigureAwait(false);
-            bool isLarge = read.Buffer.Length > UploadLimits.SmallValueBytes, isKnown = isLarge || read.IsCompleted;
-            BodyReader.AdvanceTo(read.Buffer.Start, isKnown ? read.Buffer.Start : read.Buffer.End);
-            if (isKnown)
-                return isLarge;
-        }
-    }
 
     /// <summary>Ends the request's connection in five minutes, unless the result is disposed. A large transfer holds a place that others need (http-core 5.4).</summary>
     internal ITimer LimitTransfer() => _exchange.AbortAfter(TransferLimit, Services.Time);
@@ -376,9 +273,8 @@ public sealed partial class ApiRequest
         EndMeasuring();
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
-        (_exchange, _output, _readBody, _state, _target) = (null!, null, null, null, default);
-        _heldBody?.Release();
-        _heldBody = null;
+        (_exchange, _output, _state, _target) = (null!, null, null, default);
+        ReleaseBody();
         Caller = Caller.None;
         Query.Clear();
         ReleaseBuffers();

@@ -15,6 +15,9 @@ namespace Praetor.Api.Http;
 internal sealed class FilterTime(TimeSpan longest)
 #pragma warning restore CA1001
 {
+    /// <summary>As many as a config entry may have.</summary>
+    private const int MaxRegexes = 200;
+
     /// <summary>Enough for nearly every filter.</summary>
     private static readonly TimeSpan s_quick = TimeSpan.FromMilliseconds(50);
 
@@ -35,7 +38,7 @@ internal sealed class FilterTime(TimeSpan longest)
     /// Creates regular expressions with the time limit of the answer. They throw <see cref="RegexMatchTimeoutException"/> when it has passed, and
     /// <see cref="OperationCanceledException"/> when the client disconnects.
     /// </summary>
-    public static RegexUse Regexes { get; } = new(s_quick, Bind);
+    public static RegexUse Regexes { get; } = new(s_quick, Bind) { MaxCount = MaxRegexes };
 
     /// <summary>True if the maximum number of slow filters is running.</summary>
     public bool IsBusy => _turns.CurrentCount == 0;
@@ -65,18 +68,16 @@ internal sealed class FilterTime(TimeSpan longest)
         }
     }
 
-    /// <summary>The limit of a compiled expression cannot change, so a longer limit needs another object.</summary>
-    private static Predicate<string> Bind(Regex regex)
+    private static Predicate<string> Bind(CachedRegex quick)
     {
-        var quick = new LimitedRegex(regex.ToString(), regex.Options, s_quick, regex);
-        LimitedRegex? patient = null;
+        CachedRegex? patient = null;
         return text =>
         {
             TimeSpan longest = s_allowance.Longest;
             ThrowIfOver(longest == TimeSpan.Zero ? s_quick : longest);
             return longest == TimeSpan.Zero
                 ? quick.IsMatch(text)
-                : (patient ??= new LimitedRegex(regex.ToString(), regex.Options, longest, null)).IsMatch(text);
+                : (patient ??= new CachedRegex(quick.Expression, longest)).IsMatch(text);
         };
     }
 
@@ -87,31 +88,6 @@ internal sealed class FilterTime(TimeSpan longest)
             s_allowance.Started = Stopwatch.GetTimestamp();
         else if (Stopwatch.GetElapsedTime(s_allowance.Started) > limit)
             throw new RegexMatchTimeoutException();
-    }
-}
-
-/// <summary>
-/// A regular expression with a time limit. After a time-out, .NET's object can return wrong results (seen in .NET 10). Therefore it is replaced, and concurrent matches on it
-/// count as timed out. Thread-safe.
-/// </summary>
-internal sealed class LimitedRegex(string pattern, RegexOptions options, TimeSpan limit, Regex? first)
-{
-    private Regex? _regex = first;
-
-    /// <exception cref="RegexMatchTimeoutException">The match took too long.</exception>
-    public bool IsMatch(string text)
-    {
-        Regex regex = Volatile.Read(ref _regex) ?? (_regex = new Regex(pattern, options, limit));
-        try
-        {
-            bool isMatch = regex.IsMatch(text);
-            return ReferenceEquals(regex, Volatile.Read(ref _regex)) ? isMatch : throw new RegexMatchTimeoutException();
-        }
-        catch (RegexMatchTimeoutException)
-        {
-            Interlocked.CompareExchange(ref _regex, null, regex);
-            throw;
-        }
     }
 }
 

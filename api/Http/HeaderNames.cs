@@ -39,6 +39,9 @@ internal static class HeaderNames
 
     /// <summary>Between agents: the Content-Length of a request that is passed on as a stream.</summary>
     public const string StreamLength = "X-Praetor-Length";
+
+    /// <summary>With status 429, it says that nothing of the request was carried out.</summary>
+    public const string RetryAfter = "Retry-After";
 }
 
 /// <summary>Content types of answers.</summary>

@@ -2,6 +2,7 @@ using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Core.State.Uploads;
+using Praetor.Runtime.Admission;
 
 namespace Praetor.Api.Http;
 
@@ -9,13 +10,19 @@ namespace Praetor.Api.Http;
 /// Limits of the whole process. An agent has one instance, which its listeners share with the requests that other agents forward.
 /// Thread-safe.
 /// </summary>
-internal sealed class HttpBudgets(HttpOptions options)
+internal sealed class HttpBudgets(HttpOptions options, AgentMemory? memory = null)
 {
     /// <summary>The size of <see cref="LongTransactions"/>. The longest value fits in base64.</summary>
     public const int LongTransactionBytes = UploadLimits.MaxValueBytes / 2 * 3;
 
     /// <summary>The buffers of one of the <see cref="LargeAnswers"/>.</summary>
     public const int PassedAnswerBytes = 256 * 1024;
+
+    /// <summary>Limits the requests with a body.</summary>
+    public RequestBudget Bodies { get; init; } = memory?.Bodies ?? Fixed(HostShape.Current.RequestBytes);
+
+    /// <summary>Limits the requests with a long head.</summary>
+    public RequestBudget Heads { get; } = memory?.Heads ?? Fixed(HostShape.Current.LongHeadBytes);
 
     /// <summary>Turns for lists of the whole catalog.</summary>
     public RenderTurns Scans { get; } = new(HostShape.Current.RenderTurns, options.WholeListBytes);
@@ -53,4 +60,6 @@ internal sealed class HttpBudgets(HttpOptions options)
 
     /// <summary>Warns of tokens in the query string, at a limited rate.</summary>
     public QueryTokenWarnings QueryTokens { get; } = new();
+
+    private static RequestBudget Fixed(long bytes) => new(bytes, static () => long.MaxValue, TimeProvider.System);
 }

@@ -27,6 +27,12 @@ internal interface IExchange
     /// <summary>Announced length of the body; null without one.</summary>
     long? ContentLength { get; }
 
+    /// <summary>About the bytes of the target and the headers.</summary>
+    int HeadBytes => Target.Length;
+
+    /// <summary>True if an unread body stays with its client or in the kernel, and holds up no other request.</summary>
+    bool MayWaitUnread => false;
+
     /// <summary>The body of the request.</summary>
     PipeReader Body { get; }
 

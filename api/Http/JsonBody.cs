@@ -1,4 +1,5 @@
 using Praetor.Core.Json;
+using Praetor.Runtime.Admission;
 
 namespace Praetor.Api.Http;
 
@@ -37,7 +38,12 @@ internal static class JsonBody
         try
         {
             byte[]? body = await request.ReadBodyAsync(maxBytes).ConfigureAwait(false);
-            return (true, decode(body ?? throw new GoJsonException("http: request body too large")));
+            using (request.MeterDecoding())
+                return (true, decode(body ?? throw new GoJsonException("http: request body too large")));
+        }
+        catch (OutOfMemoryException)
+        {
+            throw new RequestsFullException("the agent is low on memory for this body");
         }
         catch (GoJsonException malformed)
         {

@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Observing;
@@ -136,7 +135,7 @@ internal sealed class PlanParts(ProxyServices services)
 
     private TextTest TestOf(string expression)
     {
-        if (!GoRegex.TryCompile(expression, out Regex? regex, out string? error, Regexes?.MaxMatchTime))
+        if (!CachedRegex.TryCreate(expression, out CachedRegex? regex, out string? error, Regexes?.MaxMatchTime))
             throw new FormatException(error);
         if (Regexes?.Bind(regex) is not { } limited)
             return regex.IsMatch;

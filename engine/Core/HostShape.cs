@@ -32,6 +32,21 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>What each kind of account in the ledger may keep, however full the heap is.</summary>
     public long LeastAccountBytes => memoryBytes / 64;
 
+    /// <summary>Most memory for compiled regular expressions, as far as the ledger has room.</summary>
+    public long RegexBytes => memoryBytes / 4;
+
+    /// <summary>Most memory for the bodies of requests under way, and for what is made of them.</summary>
+    public long RequestBytes => memoryBytes / 8;
+
+    /// <summary>The same for long heads of requests.</summary>
+    public long LongHeadBytes => memoryBytes / 16;
+
+    /// <summary>Most bytes that a server holds of the calls of client agents, and again of servers. The longest call fits.</summary>
+    public long CallBytes => Math.Clamp(memoryBytes / 6, 32 * MiB, 128 * MiB);
+
+    /// <summary>Most certificates of services that an agent keeps. Each takes up to 8 KB, and the least recently read makes room.</summary>
+    public int CachedLeaves => (int)Math.Clamp(memoryBytes / (128 * KiB), 1024, 16_384);
+
     /// <summary>The size of <see cref="ReadBudget"/>. Of the quarter that writes leave, collector and connections need 19 MiB.</summary>
     public long ReadBytes => Math.Clamp(Math.Min(memoryBytes / 8, (memoryBytes / 4) - (19 * MiB)), 5 * MiB, 512 * MiB);
 

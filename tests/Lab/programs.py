@@ -14,7 +14,7 @@ from Lab.report import violation
 from Lab.waits import PATIENCE_SECONDS, overdue
 
 # A duty that an election or a stop has interrupted logs only a warning.
-UNEXPECTED = re.compile(r"\w+Exception\b|Unhandled|\[ERROR\].*duty=|Object reference|disposed object|catalog row \d+ is missing")
+UNEXPECTED = re.compile(r"\wException\b|Unhandled|\[ERROR\].*duty=|Object reference|disposed object|catalog row \d+ is missing")
 DIFFERENCE = re.compile("the states of the servers differ")
 NO_SPACE = re.compile("no space left|disk (is|was) full", re.IGNORECASE)
 

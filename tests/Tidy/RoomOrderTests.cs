@@ -13,10 +13,12 @@ public class RoomOrderTests
         // The HTTP/1.1 parser comes first, because it must depend on nothing.
         ("transport", "Http1"),
 
-        ("engine/Core", "Caching"),
+        ("engine/Core", "Caching Chunks"),
         ("engine/Core", "Codec Fairness Mvcc Ports"),
-        ("engine/Core", ". Filtering Hcl Json"),
-        ("engine/Core", "Acl Background Consensus Gossip Memory"),
+        ("engine/Core", ". Hcl Json"),
+        ("engine/Core", "Background Memory"),
+        ("engine/Core", "Filtering"),
+        ("engine/Core", "Acl Consensus Gossip"),
         ("engine/Core", "State"),
         ("engine/Core", "Comparison Mesh"),
         ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move"),

@@ -102,10 +102,10 @@ public static class CompressedBody
     {
         if (compressed.IsSingleSegment)
             return TryDecompress(compressed.FirstSpan, maxBodyBytes, rents);
-        byte[] gathered = ArrayPool<byte>.Shared.Rent((int)compressed.Length);
+        byte[] gathered = SpareArrays.Rent((int)compressed.Length);
         compressed.CopyTo(gathered);
         byte[]? body = TryDecompress(gathered.AsSpan(0, (int)compressed.Length), maxBodyBytes, rents);
-        ArrayPool<byte>.Shared.Return(gathered);
+        SpareArrays.Return(gathered);
         return body;
     }
 

@@ -57,7 +57,7 @@ public sealed record RpcOptions
     public long MaxHeldBytesPerAddress { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>The same limit for all client agents together, and for all servers together.</summary>
-    public long MaxHeldBytes { get; init; } = 128 * 1024 * 1024;
+    public long MaxHeldBytes { get; init; } = HostShape.Current.CallBytes;
 
     /// <summary>
     /// Maximum bytes of long answers that one source address has not read; more become errors. Enough for many blocking queries of one

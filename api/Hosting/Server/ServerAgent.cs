@@ -246,7 +246,7 @@ internal sealed class ServerAgent : IDatacenter
             ResponseHeaders = new Dictionary<string, string>(),
             AlwaysIndentJson = false,
         };
-        var budgets = new HttpBudgets(options);
+        var budgets = new HttpBudgets(options, _context.Memory);
         ApiServices forAgents = ServicesOf(forwarded, budgets, _tokens.Callers, static () => "", standIns: null);
         var ofAgents = new ForwardedHttp(new ApiApplication(forAgents, reachable));
         _answers = new OwnAnswers(_context, forAgents, (ServerTopics)Topics!);

@@ -27,7 +27,14 @@ internal static class ExplainEndpoint
         string? wrong = null;
         // A policy without a question asks for everything that it changes.
         bool isChange = body.Draft is not null && body.Question.Resource.Length == 0;
-        if ((!isChange && !body.Question.TryRight(out right, out wrong)) || (body.Draft is { } draft && !AclRules.TryParse(draft.Rules, out rules, out wrong)))
+        bool isWrong;
+        using (request.MeterDecoding())
+        {
+            isWrong = (!isChange && !body.Question.TryRight(out right, out wrong))
+                || (body.Draft is { } draft && !AclRules.TryParse(draft.Rules, out rules, out wrong));
+        }
+
+        if (isWrong)
             await request.RespondErrorAsync(400, wrong!).ConfigureAwait(false);
         else if (isChange)
             await PolicyChange.AnswerAsync(request, body.Draft!, rules!).ConfigureAwait(false);

@@ -63,7 +63,10 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
         }
 
         AclPolicyRecord wanted = given with { Id = isNew ? newId().ToString() : id };
-        if (Refusal(wanted, hasDatacenters) is { } refusal)
+        string? refusal;
+        using (request.MeterDecoding())
+            refusal = Refusal(wanted, hasDatacenters);
+        if (refusal is not null)
         {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
             return;

@@ -6,6 +6,7 @@ using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.Json;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Gossip;
 using Praetor.Runtime.Mesh.Local;
@@ -39,6 +40,9 @@ public sealed record AgentDependencies
 
     /// <summary>The state of consensus; null on a client agent.</summary>
     public Func<ConsensusStatus>? Consensus { get; init; }
+
+    /// <summary>Refuses further services and checks when it is full. Optional.</summary>
+    public AgentMemory? Memory { get; init; }
 
     /// <summary>Null on a client agent.</summary>
     public ServerRuntime? Server { get; init; }

@@ -3,6 +3,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent;
 
 namespace Praetor.Api.Http.Agent;
@@ -72,7 +73,7 @@ public static class AgentRoom
         // PUT /v1/agent/token/: Sets one of the tokens that this agent uses itself.
         routes.Map("PUT", "/v1/agent/token/", new TokenEndpoint(parts).SetAsync, write);
 
-        var services = new ServiceEndpoints(agent, parts.Mesh);
+        var services = new ServiceEndpoints(agent, parts.Mesh, parts.Memory);
         // GET /v1/agent/services: Lists the services that are registered with this agent.
         routes.Map("GET", "/v1/agent/services", services.ListAsync, any);
         // GET /v1/agent/service/: Reads a service of this agent; a proxy includes the settings of config entries.
@@ -90,7 +91,7 @@ public static class AgentRoom
         // GET /v1/agent/health/service/name/: Reports the health of a service's local instances; the worst decides the status.
         routes.Map("GET", "/v1/agent/health/service/name/", health.ByNameAsync, any);
 
-        var checks = new CheckEndpoints(agent);
+        var checks = new CheckEndpoints(agent, parts.Memory);
         // GET /v1/agent/checks: Lists the checks that are registered with this agent.
         routes.Map("GET", "/v1/agent/checks", checks.ListAsync, any);
         // GET /v1/internal/ui/local-checks: Lists the checks of this agent with their targets and newest outputs.
@@ -129,4 +130,18 @@ public static class AgentRoom
     internal static ValueTask AnswerAsync(ApiRequest request, AgentRefusal? refusal) => refusal is null
         ? request.RespondEmptyAsync()
         : request.RespondErrorAsync(refusal.Kind == AgentRefusalKind.NotFound ? 404 : 500, refusal.Text);
+
+    /// <summary>
+    /// Refuses a registration that a full agent has no memory for, and returns true. A short one that replaces another always passes, so
+    /// that a deploy does.
+    /// </summary>
+    internal static async ValueTask<bool> RefuseIfFullAsync(ApiRequest request, AgentMemory? memory, bool replaces)
+    {
+        if (memory is null || (replaces && request.AlreadyRead.Length <= RequestBudget.SmallBodyBytes)
+            || await memory.HasRoomAsync().ConfigureAwait(false))
+            return false;
+        const string Reason = "the agent is low on memory; deregister services or checks, or give it more memory";
+        await request.RespondErrorAsync(500, Reason).ConfigureAwait(false);
+        return true;
+    }
 }

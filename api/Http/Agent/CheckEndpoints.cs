@@ -4,13 +4,14 @@ using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
 
 namespace Praetor.Api.Http.Agent;
 
 /// <summary>Local checks (http-agent 2.11).</summary>
-internal sealed class CheckEndpoints(LocalAgent agent)
+internal sealed class CheckEndpoints(LocalAgent agent, AgentMemory? memory)
 {
     private readonly LocalRights _rights = new(agent);
 
@@ -53,6 +54,9 @@ internal sealed class CheckEndpoints(LocalAgent agent)
         }
 
         _rights.RequireRegistration(request, spec);
+        string id = spec.CheckId.Length > 0 ? spec.CheckId : spec.Name;
+        if (await AgentRoom.RefuseIfFullAsync(request, memory, replaces: agent.Snapshot.Checks.ContainsKey(id)).ConfigureAwait(false))
+            return;
         await AgentRoom.AnswerAsync(request, await agent.RegisterCheckAsync(spec, RequestToken.Of(request), request.Aborted).ConfigureAwait(false)).ConfigureAwait(false);
     }
 

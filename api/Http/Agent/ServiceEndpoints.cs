@@ -4,13 +4,14 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Http.Agent;
 
 /// <summary>Local services (http-agent 2.7, 2.9, 2.10).</summary>
-internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
+internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh, AgentMemory? memory)
 {
     private const string ContentHashHeader = "X-Consul-Contenthash";
     private const int JitterPart = 16;
@@ -89,6 +90,9 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
             return;
         }
 
+        string id = definition.Service.Id.Length > 0 ? definition.Service.Id : definition.Service.Name;
+        if (await AgentRoom.RefuseIfFullAsync(request, memory, replaces: agent.Snapshot.Services.ContainsKey(id)).ConfigureAwait(false))
+            return;
         bool replaceExistingChecks = request.Query.TryGet("replace-existing-checks", out string? replace) && replace is "" or "true";
         AgentRefusal? answer = await agent.RegisterServiceAsync(definition, RequestToken.Of(request), replaceExistingChecks, request.Aborted).ConfigureAwait(false);
         await AgentRoom.AnswerAsync(request, answer).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using System.Text;
 using Praetor.Api.Http.Pipeline;
@@ -12,6 +13,7 @@ namespace Praetor.Api.Http.Connections;
 /// Serves the requests of one connection of HTTP/1.1, one after the other. A client that has closed its sending side is served to the
 /// end, and so are the writes of one that has gone.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The end of its run releases a long head.")]
 internal sealed class Http1Connection(
     AcceptedSocket socket, ApiApplication application, ExchangePools exchanges, RequestTimer? timer = null) : IClientConnection
 {
@@ -22,6 +24,7 @@ internal sealed class Http1Connection(
     private static readonly TimeSpan s_dropLimit = TimeSpan.FromSeconds(5);
 
     private readonly Http1Input _input = new(socket);
+    private ArrivingHead? _longHead;
     private int _searched;
     private volatile bool _isIdle;
     private volatile bool _isInterrupted;
@@ -81,6 +84,8 @@ internal sealed class Http1Connection(
                     Interlocked.MemoryBarrier();
                     if (_isIdle && _input.IsDraining)
                         break;
+                    if (_input.Unread.Length > ApiRequest.SmallHeadBytes)
+                        (_longHead ??= new(application.Services.Budgets.Heads, socket)).Count(_input.Unread.Length);
                     timer?.AwaitHead(hasBytes: !_isIdle);
                     ValueTask arrival = socket.WaitAsync(onLoop: _input.Unread.Length < Http1Input.SmallBytes);
                     steps = arrival.IsCompleted ? steps : 0;
@@ -100,8 +105,18 @@ internal sealed class Http1Connection(
         {
             await RefuseAsync(refused).ConfigureAwait(false);
         }
+        finally
+        {
+            EndLongHead();
+        }
 
         _input.Release();
+    }
+
+    private void EndLongHead()
+    {
+        _longHead?.Dispose();
+        _longHead = null;
     }
 
     private Http1Exchange? TryBegin()
@@ -113,6 +128,7 @@ internal sealed class Http1Connection(
             return null;
         }
 
+        EndLongHead();
         exchange.Request.Begin(exchange);
         return exchange;
     }

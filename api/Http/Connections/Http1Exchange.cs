@@ -38,6 +38,10 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
 
     public long? ContentLength => _head.ContentLength;
 
+    public int HeadBytes { get; private set; }
+
+    public bool MayWaitUnread => true;
+
     public PipeReader Body => _body ??= OpenBody();
 
     public IPEndPoint? Client => _input.Socket.Client;
@@ -68,7 +72,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
             return false;
         if (Target.Span is not ['/', ..] && !IsOtherForm(Target.Span))
             throw new BadMessageException("malformed request target");
-        input.Consume(length);
+        input.Consume(HeadBytes = length);
         _input = input;
         if (_head.IsChunked || ContentLength > input.Span.Length)
             Arriving = new Http1Body(input, BodyDecoder.For(_head, policy));
@@ -112,7 +116,8 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
     {
         bool isClean = _input is null || (Output.IsWhole && Arriving is null && !_isBroken);
         _output?.Dispose();
-        if (!isClean)
+        // The buffers of a long head would stay in the pool.
+        if (!isClean || HeadBytes > ApiRequest.SmallHeadBytes)
             return;
         (_input, _body, HasStarted) = (null!, null, false);
         pool.Return(this);

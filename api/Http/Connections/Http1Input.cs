@@ -1,4 +1,4 @@
-using System.Buffers;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
@@ -32,10 +32,10 @@ internal sealed class Http1Input(AcceptedSocket socket)
     public Memory<byte> Room(int leastBytes = SmallBytes)
     {
         if (_buffer.Length == 0)
-            _buffer = ArrayPool<byte>.Shared.Rent(leastBytes);
+            _buffer = SpareArrays.Rent(leastBytes);
         if (_end < _buffer.Length)
             return _buffer.AsMemory(_end);
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(leastBytes, 2 * (_end - _start)));
+        byte[] larger = SpareArrays.Rent(Math.Max(leastBytes, 2 * (_end - _start)));
         int count = _end - _start;
         Unread.CopyTo(larger);
         Release();
@@ -62,7 +62,7 @@ internal sealed class Http1Input(AcceptedSocket socket)
     {
         if (_buffer.Length == 0)
             return;
-        ArrayPool<byte>.Shared.Return(_buffer);
+        SpareArrays.Return(_buffer);
         (_buffer, _start, _end) = ([], 0, 0);
     }
 }

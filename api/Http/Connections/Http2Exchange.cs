@@ -25,10 +25,14 @@ internal sealed class Http2Exchange : IExchange
         (_stream, Client) = (stream, client);
         _request = Feature<IHttpRequestFeature>();
         _life = Feature<IHttpRequestLifetimeFeature>();
+        HeadBytes = _request.RawTarget.Length;
         foreach ((string name, StringValues values) in _request.Headers)
         {
             foreach (string? value in values)
+            {
                 Headers.Add(name, value ?? "");
+                HeadBytes += name.Length + (value?.Length ?? 0);
+            }
         }
     }
 
@@ -39,6 +43,8 @@ internal sealed class Http2Exchange : IExchange
     public string? Host => Headers.First("Host");
 
     public HeaderList Headers { get; } = new();
+
+    public int HeadBytes { get; }
 
     public long? ContentLength => _request.Headers.ContentLength;
 

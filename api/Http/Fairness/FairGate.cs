@@ -10,7 +10,6 @@ namespace Praetor.Api.Http.Fairness;
 /// <param name="refused">Counts refusals. Optional.</param>
 internal sealed class FairGate(ClientTable clients, Counter<long>? refused = null)
 {
-    private const string RetryAfter = "Retry-After";
     private const string RefusalText = "rate limit exceeded: this client takes more than its share of the agent, try again later";
 
     /// <summary>A longer forwarded body is held by the agent that received it. Here it would take the room of that agent's other calls.</summary>
@@ -22,7 +21,7 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
     public ClientTable Clients => clients;
 
     /// <summary>True if the answer to a forwarded request is a refusal by another gate. Its headers must have been copied.</summary>
-    public static bool IsRefusal(ApiRequest request, int status) => status == 429 && request.Answer.First(RetryAfter) is not null;
+    public static bool IsRefusal(ApiRequest request, int status) => status == 429 && request.Answer.First(HeaderNames.RetryAfter) is not null;
 
     /// <summary>Delays such a refusal, if the other gate has left that to this agent.</summary>
     public static Task DelayForwardedAsync(ApiRequest request) => (request.ContentLength ?? request.AlreadyRead.Length) > MaxHeldBodyBytes ? DelayAsync(request) : Task.CompletedTask;
@@ -62,7 +61,7 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
         refused?.Add(1);
         await delay.ConfigureAwait(false);
         await request.Bill.RecognizeAsync(request, clients).ConfigureAwait(false);
-        request.SetHeader(RetryAfter, "1");
+        request.SetHeader(HeaderNames.RetryAfter, "1");
         await request.RespondTextAsync(429, RefusalText).ConfigureAwait(false);
     }
 }

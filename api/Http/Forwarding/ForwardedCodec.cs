@@ -66,7 +66,10 @@ internal static class ForwardedCodec
         // A read may wait for minutes, and all of its request with it.
         if (method is "GET" or "HEAD" && !body.IsEmpty)
             throw new InvalidDataException("a read with a body");
-        return new ForwardedRequest(agent, client.IsEmpty ? null : new IPAddress(client), method, target, headers, body);
+        return new ForwardedRequest(agent, client.IsEmpty ? null : new IPAddress(client), method, target, headers, body)
+        {
+            HeadBytes = request.Length - body.Length,
+        };
     }
 
     /// <summary>True if a header travels with its request or answer.</summary>
@@ -144,4 +147,8 @@ internal static class ForwardedCodec
 /// <param name="Headers">Headers.</param>
 /// <param name="Body">Body.</param>
 internal sealed record ForwardedRequest(
-    string Agent, IPAddress? Client, string Method, string Target, HeaderList Headers, ReadOnlyMemory<byte> Body);
+    string Agent, IPAddress? Client, string Method, string Target, HeaderList Headers, ReadOnlyMemory<byte> Body)
+{
+    /// <summary>The encoded length of all but the body.</summary>
+    public int HeadBytes { get; init; }
+}

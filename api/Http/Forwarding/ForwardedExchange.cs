@@ -22,6 +22,8 @@ internal abstract class ForwardedExchange(ForwardedRequest given, string? stream
 
     public HeaderList Headers => given.Headers;
 
+    public int HeadBytes => given.HeadBytes;
+
     public IPEndPoint? Client { get; } = given.Client is { } address ? new(address, 0) : null;
 
     public ForwardingAgent Agent { get; } = new(given.Agent, streamHeader is not null, WholeBytesOf(streamHeader));

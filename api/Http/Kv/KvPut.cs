@@ -27,7 +27,7 @@ internal static class KvPut
         long limit = request.Options.KvMaxValueSizeBytes;
         if (request.ContentLength > limit)
             return request.RespondErrorAsync(413, TooLargeText(request.ContentLength.Value, limit));
-        int capacity = (int)Math.Min(request.ContentLength ?? 0, ApiRequest.MaxFirstBodyBytes);
+        int capacity = request.SmallBodyLength;
         if (hasParameters && LockOf(query) is (var acquires, { } session))
         {
             var fields = new LockFields(request.TailBytes, flags, session);

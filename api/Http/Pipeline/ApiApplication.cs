@@ -6,6 +6,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Watches;
 using Praetor.Transport.Http1;
@@ -130,10 +131,14 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
             return request.RespondErrorAsync(500, "agent is shutting down", fault);
         if (fault is OutOfMemoryException && request.Method == "GET")
             return request.RespondErrorAsync(429, "the agent is low on memory for this read, try again later", fault);
+        if (fault is OutOfMemoryException)
+            return request.RespondErrorAsync(500, "the agent is low on memory, and the outcome of this request is unknown", fault);
+        if (fault is RequestsFullException)
+            request.SetHeader(HeaderNames.RetryAfter, "1");
         int status = fault switch
         {
             OverloadedException or TooManyWaitersException or CallRateException => 429,
-            CommandTooLongException => 413,
+            CommandTooLongException or RequestTooLargeException => 413,
             _ => 500,
         };
         return request.RespondErrorAsync(status, fault.Message, fault);
@@ -142,6 +147,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
     private ValueTask DispatchAsync(ApiRequest request)
     {
         services.Asked?.Invoke();
+        request.ClaimHead();
         if (services.PassAll is { } pass)
             return MayWrite(request) ? pass(request) : request.RespondErrorAsync(403, RestrictedText);
         request.Answer.Set(s_least);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http.Pipeline;
 
@@ -31,6 +32,9 @@ internal sealed class StreamedBody(ApiRequest request) : PipeReader
         if (!_offered.IsEmpty)
             request.Bill.ReceivedBytes += _offered.Slice(0, consumed).Length;
         _body.AdvanceTo(consumed, examined);
+        // What was read ahead of a chunked body has left now, and large writes have limits of their own.
+        if (request.Bill.ReceivedBytes > UploadLimits.SmallValueBytes)
+            request.ReleaseClaim();
     }
 
     public override void CancelPendingRead() => _body.CancelPendingRead();

@@ -7,6 +7,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Limits;
 using Praetor.Core.State.Txn;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime;
@@ -19,6 +20,9 @@ public static class TxnEndpoints
 {
     /// <summary>Denials in one answer. Each may quote a long stored name.</summary>
     private const int MaxDenials = 128;
+
+    /// <summary>Reads that take less memory need no claim.</summary>
+    private const int FreeReadBytes = 64 * 1024;
 
     private const string Advice = "See https://developer.hashicorp.com/docs/agent/config/config-files#txn_max_req_len.";
 
@@ -73,18 +77,23 @@ public static class TxnEndpoints
             return null;
         }
 
-        if (!await request.ReadBodyAsync(bytes, limit).ConfigureAwait(false))
+        if (!await request.ReadBodyAsync(bytes, limit, claimedBytes: UploadLimits.SmallValueBytes).ConfigureAwait(false))
         {
             await request.RespondErrorAsync(413, $"Request body too large, max size: {limit} bytes. {Advice}").ConfigureAwait(false);
             return null;
         }
 
-        // The thread that has read the body may serve other connections.
         if (bytes.Span.Length > UploadLimits.SmallValueBytes)
+        {
+            // Long transactions have a budget of their own. The thread that has read the body may serve other connections.
+            request.ReleaseClaim();
             await Task.Yield();
+        }
+
         TxnBody body;
         try
         {
+            using DecodingMeter meter = request.MeterDecoding();
             body = TxnBody.Read(bytes.Span, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter);
         }
         catch (GoJsonException malformed)
@@ -112,6 +121,7 @@ public static class TxnEndpoints
     {
         long begun = Stopwatch.GetTimestamp();
         StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+        ClaimReads(request, root, ops);
         TxnOutcome outcome;
         using (request.Services.Runtime.Pin(root))
             outcome = await StateMachine.ReadAsync(root, request.Services.Runtime.Heap, ops, request.Aborted).ConfigureAwait(false);
@@ -124,10 +134,18 @@ public static class TxnEndpoints
 
     private static async ValueTask WriteAsync(ApiRequest request, QueryOptions options, IReadOnlyList<TxnOp> ops)
     {
+        ClaimReads(request, request.Services.Runtime.Root, ops);
         if (!Fences.TryRead(request.Query, [], out Fence? fence, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
         else if (await request.ApplyAsync(request.Authorized(fence, new RunTxn(ops)), "raft apply failed: ").ConfigureAwait(false) is { } result)
-            await RespondAsync(request, options, result.Outcome == CommandOutcome.FencedOff ? new TxnOutcome([], [(0, result.Refusal!)]) : TxnOutcome.Decode(result.Payload), isRead: false).ConfigureAwait(false);
+            await RespondAsync(request, options, result.Outcome == CommandOutcome.FencedOff ? new TxnOutcome([], [(0, result.Refusal!)]) : TxnOutcome.Of(result), isRead: false).ConfigureAwait(false);
+    }
+
+    /// <summary>A short transaction may read megabytes, and holds them until its response has left.</summary>
+    private static void ClaimReads(ApiRequest request, StateRoot root, IReadOnlyList<TxnOp> ops)
+    {
+        if (ApplyCost.OfReads(root, ops) is > FreeReadBytes and long bytes)
+            request.ClaimWork(bytes);
     }
 
     /// <summary>The errors of operations that the caller may not run, or whose object the caller does not see. Any of them ends the transaction before it begins.</summary>

@@ -3,6 +3,7 @@ using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.Hcl;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
@@ -47,7 +48,7 @@ internal static class CheckEndpoint
 
         if (kind == "config-entry" && request.Query.Has("convert"))
         {
-            if (EntryOf(text, out string refusal, out _) is { } entry)
+            if (EntryOf(request, text, out string refusal, out _) is { } entry)
                 await request.RespondJsonAsync(json => json.Raw(entry.Kind.Encode(entry, hasStatus: false))).ConfigureAwait(false);
             else
                 await request.RespondErrorAsync(400, refusal).ConfigureAwait(false);
@@ -56,9 +57,9 @@ internal static class CheckEndpoint
 
         (HclPosition Position, string Text)? problem = kind switch
         {
-            "hcl" => InHcl(text),
+            "hcl" => InHcl(request, text),
             "json" => InJson(body),
-            "acl-rules" => AclRules.Read(text, isStored: false, out _) is { } wrong ? PlaceOf(wrong.Message, wrong.InnerException) : null,
+            "acl-rules" => InRules(request, text),
             _ => await InEntryAsync(request, text).ConfigureAwait(false),
         };
         await request.RespondJsonAsync(json =>
@@ -77,8 +78,9 @@ internal static class CheckEndpoint
         }).ConfigureAwait(false);
     }
 
-    private static (HclPosition, string)? InHcl(string text)
+    private static (HclPosition, string)? InHcl(ApiRequest request, string text)
     {
+        using DecodingMeter meter = request.MeterDecoding();
         try
         {
             HclParser.Parse(text);
@@ -88,6 +90,12 @@ internal static class CheckEndpoint
         {
             return PlaceOf(wrong.Message, wrong);
         }
+    }
+
+    private static (HclPosition, string)? InRules(ApiRequest request, string text)
+    {
+        using DecodingMeter meter = request.MeterDecoding();
+        return AclRules.Read(text, isStored: false, out _) is { } wrong ? PlaceOf(wrong.Message, wrong.InnerException) : null;
     }
 
     private static (HclPosition, string)? InJson(byte[] text)
@@ -104,8 +112,9 @@ internal static class CheckEndpoint
     }
 
     /// <summary>Reads an entry as <c>config write</c> does, in HCL or JSON.</summary>
-    private static ConfigEntry? EntryOf(string text, out string refusal, out HclException? cause)
+    private static ConfigEntry? EntryOf(ApiRequest request, string text, out string refusal, out HclException? cause)
     {
+        using DecodingMeter meter = request.MeterDecoding();
         refusal = new ConfigSource("entry", ConfigSource.Hcl, text).Parse(out ConfigValue document, out cause) ?? "";
         return refusal.Length > 0 ? null : EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal);
     }
@@ -113,7 +122,7 @@ internal static class CheckEndpoint
     /// <summary>Checks an entry together with the others.</summary>
     private static async ValueTask<(HclPosition, string)?> InEntryAsync(ApiRequest request, string text)
     {
-        if (EntryOf(text, out string wrong, out HclException? cause) is not { } entry)
+        if (EntryOf(request, text, out string wrong, out HclException? cause) is not { } entry)
             return PlaceOf(wrong.Trim(), cause);
         string? refusal;
         var problems = new EntryProblems(compiles: false);

@@ -104,7 +104,7 @@ internal sealed class RequestMatch
     private static TextTest Deferred(Func<string?> expression, bool otherwise)
     {
         var test = new Lazy<TextTest>(() => expression() is not { } text ? static _ => false
-            : GoRegex.TryCompile($"^(?:{text})$", out Regex? regex, out _) ? new TextTest(regex.IsMatch)
+            : CachedRegex.TryCreate($"^(?:{text})$", out CachedRegex? regex, out _) ? new TextTest(regex.IsMatch)
             : _ => otherwise);
         return text => test.Value(text);
     }

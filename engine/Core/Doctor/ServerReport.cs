@@ -54,7 +54,7 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         writer.Int(Facts?.ElectionTimeoutMs ?? 0);
         (Facts?.Holdup ?? default).Write(writer);
         writer.Bytes(Standing?.Encode() ?? []);
-        writer.Byte((byte)(Facts?.LargestAccount ?? default));
+        writer.Byte(AccountKinds.CodeOf(Facts?.LargestAccount ?? default));
         writer.Int(Facts?.LargestAccountBytes ?? 0);
         Clients.Write(writer);
     });
@@ -73,7 +73,7 @@ public sealed partial record ServerReport([Field(1)] string LeaderId, [Field(2)]
         ReadOnlySpan<byte> standing = reader.Bytes();
         return report with
         {
-            Facts = facts with { LargestAccount = (AccountKind)reader.Byte(), LargestAccountBytes = reader.Int() },
+            Facts = facts with { LargestAccount = AccountKinds.OfCode(reader.Byte()), LargestAccountBytes = reader.Int() },
             MinQuorum = minQuorum,
             Standing = standing.IsEmpty ? null : Standing.Decode(standing),
             Clients = ClientContacts.Read(ref reader),

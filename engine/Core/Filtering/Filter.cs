@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.RegularExpressions;
 
 namespace Praetor.Core.Filtering;
 
@@ -71,8 +70,11 @@ public static class Filter
     private static Predicate<T> Bind<T>(FilterNode parsed, SelectorSchema<T> schema, RegexUse regexes, out string? error)
     {
         string? first = null;
+        int count = 0;
         Predicate<T> test = Combine<T>(parsed, match =>
         {
+            if (match.Operator is FilterOperator.Matches or FilterOperator.NotMatches && ++count > regexes.MaxCount)
+                first ??= $"a filter may have at most {regexes.MaxCount} regular expressions";
             match.Regexes = regexes;
             return first is null && schema.TryBind(match, 0, out Predicate<T>? bound, out first) ? bound : static _ => false;
         });
@@ -104,8 +106,11 @@ public static class Filter
 /// <summary>How a filter matches regular expressions.</summary>
 /// <param name="MaxMatchTime">Maximum duration of one match.</param>
 /// <param name="Bind">Creates the test for a compiled expression.</param>
-public sealed record RegexUse(TimeSpan MaxMatchTime, Func<Regex, Predicate<string>> Bind)
+public sealed record RegexUse(TimeSpan MaxMatchTime, Func<CachedRegex, Predicate<string>> Bind)
 {
+    /// <summary>The most expressions in one filter. Each takes milliseconds to compile.</summary>
+    public int MaxCount { get; init; } = int.MaxValue;
+
     /// <summary>Plain matching without additional limits.</summary>
     internal static readonly RegexUse Plain = new(GoRegex.MaxMatchTime, static regex => text => regex.IsMatch(text));
 }

@@ -80,7 +80,7 @@ internal static class ScalarKinds
             error = null;
             if (test is not null)
                 return true;
-            if (!GoRegex.TryCompile(match.Value, out var regex, out var cause, match.Regexes.MaxMatchTime))
+            if (!CachedRegex.TryCreate(match.Value, out var regex, out var cause, match.Regexes.MaxMatchTime))
             {
                 error = $"Failed to compile regular expression {GoQuote.Quote(match.Value)}: {cause}";
                 return false;

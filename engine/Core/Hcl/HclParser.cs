@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+
 namespace Praetor.Core.Hcl;
 
 /// <summary>Reads a text in HCL 1 (config 2.3). Entry of this room; use once. Pure.</summary>
@@ -9,6 +11,7 @@ public sealed class HclParser
     private readonly HclScanner _scanner;
     private HclToken _token;
     private HclToken? _ahead;
+    private int _tokens;
     private readonly bool _isUnique;
     private int _depth;
 
@@ -31,6 +34,8 @@ public sealed class HclParser
             return _token = ahead;
         }
 
+        if (++_tokens % DecodingMeter.StepValues == 0)
+            DecodingMeter.Report();
         do
             _token = _scanner.Next();
         while (_token.Kind == HclTokenKind.Comment);

@@ -34,7 +34,7 @@ internal sealed partial class SessionImport(ImportContext context)
         }
 
         PreparedQuery query = ReadQuery(from.Having("ID"));
-        if (query.IsTemplate && !QueryTemplate.TryCompile(query, out _, out string? refusal))
+        if (query.IsTemplate && QueryTemplate.RefusalOf(query) is { } refusal)
             throw new FormatException($"prepared query {GoQuote.Quote(query.Name)}: {refusal}");
         context.Claim("query ID", query.Id);
         if (!query.IsUnnamed)

@@ -22,6 +22,7 @@ public ref partial struct GoJsonReader
 {
     private readonly ReadOnlySpan<byte> _json;
     private int _position;
+    private int _commas;
     private ReadOnlySpan<byte> _fieldName;
     private bool _fieldNameIsEscaped;
 
@@ -136,6 +137,8 @@ public ref partial struct GoJsonReader
         var next = Peek();
         if (next == ',')
         {
+            if (++_commas % DecodingMeter.StepValues == 0)
+                DecodingMeter.Report();
             _position++;
             next = Peek();
         }

@@ -1,3 +1,5 @@
+using Praetor.Core.Chunks;
+
 namespace Praetor.Core.Mvcc;
 
 /// <summary>Limits for keeping old versions. A version is dropped when it exceeds any of them.</summary>
@@ -19,7 +21,7 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     private readonly List<long> _pins = [];
     private long _logBytes;
 
-    private readonly record struct Kept(TRoot? Root, long Index, long SupersededAtMs, long[] Superseded, long LogBytes);
+    private readonly record struct Kept(TRoot? Root, long Index, long SupersededAtMs, IReadOnlyList<long> Superseded, long LogBytes);
 
     /// <summary>Number of kept roots, including the newest.</summary>
     public int Count => _kept.Count;
@@ -28,19 +30,19 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     public long OldestIndex => _kept.Peek().Index;
 
     /// <summary>Adds the newest root, and the versions that it no longer uses but its predecessor did.</summary>
-    public void Add(TRoot root, long index, IReadOnlyList<long> superseded, long nowMs, long logBytes = 0)
+    public void Add(TRoot root, long index, ChunkedList<long> superseded, long nowMs, long logBytes = 0)
     {
         lock (_gate)
-            _kept.Enqueue(new Kept(root, index, nowMs, [.. superseded], _logBytes += logBytes));
+            _kept.Enqueue(new Kept(root, index, nowMs, superseded.Copy(), _logBytes += logBytes));
     }
 
     /// <summary>
     /// Lets go of all roots, and reports their versions at once unless they are pinned. <see cref="Roots"/> is empty until the next root.
     /// </summary>
-    public void Release(long nextIndex, IReadOnlyList<long> superseded, long nowMs, List<long> free)
+    public void Release(long nextIndex, ChunkedList<long> superseded, long nowMs, ChunkedList<long> free)
     {
         lock (_gate)
-            _kept.Enqueue(new Kept(null, nextIndex, nowMs, [.. superseded], _logBytes));
+            _kept.Enqueue(new Kept(null, nextIndex, nowMs, superseded.Copy(), _logBytes));
         ForgetOldRoots();
         Trim(long.MaxValue, nowMs, free);
     }
@@ -75,14 +77,14 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     }
 
     /// <summary>Drops roots outside the window and reports the versions that only they used.</summary>
-    public void Trim(long newestIndex, long nowMs, List<long> free)
+    public void Trim(long newestIndex, long nowMs, ChunkedList<long> free)
     {
         long pinned = LowestPin();
         lock (_gate)
             Trim(newestIndex, nowMs, pinned, free);
     }
 
-    private void Trim(long newestIndex, long nowMs, long pinned, List<long> free)
+    private void Trim(long newestIndex, long nowMs, long pinned, ChunkedList<long> free)
     {
         while (_kept.Count > 1 && _kept.Peek().Index < pinned)
         {
@@ -96,7 +98,8 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
             if (!tooOld)
                 return;
             _kept.Dequeue();
-            free.AddRange(successor.Superseded);
+            for (int i = 0; i < successor.Superseded.Count; i++)
+                free.Add(successor.Superseded[i]);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Praetor.Core.Chunks;
 
 namespace Praetor.Core.Mvcc;
 
@@ -23,7 +24,7 @@ public sealed class OrderedIndexLoader<T>
     {
         if (_count == 0)
             return OrderedIndex<T>.Empty;
-        List<TreeNode> nodes = _leaves.Finish();
+        ChunkedList<TreeNode> nodes = _leaves.Finish();
         while (nodes.Count > 1)
         {
             var parents = new Level<TreeNode>();
@@ -38,7 +39,7 @@ public sealed class OrderedIndexLoader<T>
     /// <summary>The nodes of one height, from left to right.</summary>
     private sealed class Level<TItem>
     {
-        private readonly List<TreeNode> _nodes = [];
+        private readonly ChunkedList<TreeNode> _nodes = [];
         private readonly ArrayBufferWriter<byte> _keys = new();
         private readonly int[] _ends = new int[TreeNode.Capacity];
         private readonly TItem[] _items = new TItem[TreeNode.Capacity];
@@ -55,7 +56,7 @@ public sealed class OrderedIndexLoader<T>
             _items[_count++] = item;
         }
 
-        public List<TreeNode> Finish()
+        public ChunkedList<TreeNode> Finish()
         {
             EndNode();
             return _nodes;

@@ -1,4 +1,5 @@
 using System.Collections;
+using Praetor.Core.Chunks;
 using Branch = Praetor.Core.Mvcc.TreeNode<Praetor.Core.Mvcc.TreeNode>;
 
 namespace Praetor.Core.Mvcc;
@@ -28,9 +29,9 @@ public readonly struct OrderedIndexScan<T> : IEnumerable<KeyValuePair<ReadOnlyMe
     }
 
     /// <summary>Copies the values, so that the caller can change the index while it goes through them.</summary>
-    public List<T> CopyValues()
+    public ChunkedList<T> CopyValues()
     {
-        List<T> values = [];
+        ChunkedList<T> values = [];
         foreach ((_, T value) in this)
             values.Add(value);
         return values;

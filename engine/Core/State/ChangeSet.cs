@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Sessions;
@@ -14,15 +15,15 @@ public sealed class ChangeSet
     /// <summary>Maximum number of key changes kept per batch. A larger deletion is not recorded key by key.</summary>
     private const int MaxKvChanges = 4096;
 
-    private readonly List<byte[]> _kvKeys = [];
-    private readonly List<KvChange> _kvChanges = [];
-    private readonly HashSet<(WatchKind Kind, string Name)> _names = [];
-    private readonly List<long> _superseded = [];
+    private readonly ChunkedList<byte[]> _kvKeys = [];
+    private readonly ChunkedList<KvChange> _kvChanges = [];
+    private readonly ChunkedMap<(WatchKind Kind, string Name), bool> _names = new();
+    private readonly ChunkedList<long> _superseded = [];
     private readonly List<SessionRecord> _sessionsCreated = [];
-    private readonly List<string> _sessionsEnded = [];
-    private readonly List<(byte[] Key, LockDelay Delay)> _lockDelays = [];
+    private readonly ChunkedList<string> _sessionsEnded = [];
+    private readonly ChunkedList<(byte[] Key, LockDelay Delay)> _lockDelays = [];
     private readonly HashSet<WatchTable> _tables = [];
-    private readonly List<long>? _written;
+    private readonly ChunkedList<long>? _written;
     private readonly List<KvPurge> _kvPurges = [];
 
     /// <summary>Creates an empty set.</summary>
@@ -37,19 +38,22 @@ public sealed class ChangeSet
     internal IReadOnlyList<long> HeapVersions => _written ?? [];
 
     /// <summary>KV keys written or deleted, in order.</summary>
-    public IReadOnlyList<byte[]> KvKeys => _kvKeys;
+    public ChunkedList<byte[]> KvKeys => _kvKeys;
 
     /// <summary>The same keys with their new entries; null if there are more than the maximum.</summary>
-    public IReadOnlyList<KvChange>? KvChanges => _kvKeys.Count == _kvChanges.Count ? _kvChanges : null;
+    public ChunkedList<KvChange>? KvChanges => _kvKeys.Count == _kvChanges.Count ? _kvChanges : null;
 
     /// <summary>Keys whose past must not be read any more.</summary>
     public IReadOnlyList<KvPurge> KvPurges => _kvPurges;
 
     /// <summary>Lower-case names in the catalog that changed, each with the kind of watches to wake.</summary>
-    public IReadOnlySet<(WatchKind Kind, string Name)> Names => _names;
+    public IEnumerable<(WatchKind Kind, string Name)> Names => _names.Keys;
+
+    /// <summary>The number of those.</summary>
+    public int NameCount => _names.Count;
 
     /// <summary>Heap versions that the new root no longer uses.</summary>
-    public IReadOnlyList<long> Superseded => _superseded;
+    public ChunkedList<long> Superseded => _superseded;
 
     /// <summary>New sessions.</summary>
     public IReadOnlyList<SessionRecord> SessionsCreated => _sessionsCreated;
@@ -93,7 +97,12 @@ public sealed class ChangeSet
     {
         _kvKeys.AddRange(accepted._kvKeys);
         _kvChanges.AddRange(accepted._kvChanges);
-        _names.UnionWith(accepted._names);
+        if (accepted.NameCount > 0)
+        {
+            foreach ((WatchKind kind, string name) in accepted.Names)
+                NameChanged(kind, name);
+        }
+
         _superseded.AddRange(accepted._superseded);
         _sessionsCreated.AddRange(accepted._sessionsCreated);
         _sessionsEnded.AddRange(accepted._sessionsEnded);
@@ -135,7 +144,7 @@ public sealed class ChangeSet
         }
     }
 
-    internal void NameChanged(WatchKind kind, string lowerName) => _names.Add((kind, lowerName));
+    internal void NameChanged(WatchKind kind, string lowerName) => _names.GetOrAdd((kind, lowerName));
 
     internal void SessionCreated(SessionRecord session) => _sessionsCreated.Add(session);
 

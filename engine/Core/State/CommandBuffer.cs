@@ -12,7 +12,7 @@ public sealed class CommandBuffer : IBufferWriter<byte>, IDisposable
     private byte[] _bytes;
 
     /// <summary>Creates an empty buffer for at least <paramref name="capacity"/> bytes.</summary>
-    public CommandBuffer(int capacity = 256) => _bytes = ArrayPool<byte>.Shared.Rent(capacity);
+    public CommandBuffer(int capacity = 256) => _bytes = SpareArrays.Rent(capacity);
 
     /// <summary>Number of bytes written.</summary>
     public int Length { get; private set; }
@@ -66,7 +66,7 @@ public sealed class CommandBuffer : IBufferWriter<byte>, IDisposable
         byte[] bytes = Interlocked.Exchange(ref _bytes, []);
         Length = 0;
         if (bytes.Length > 0)
-            ArrayPool<byte>.Shared.Return(bytes);
+            SpareArrays.Return(bytes);
     }
 
     private void EnsureFree(int sizeHint)
@@ -74,9 +74,9 @@ public sealed class CommandBuffer : IBufferWriter<byte>, IDisposable
         int need = Math.Max(sizeHint, 1);
         if (_bytes.Length - Length >= need)
             return;
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, Length + need));
+        byte[] larger = SpareArrays.Rent(Math.Max(_bytes.Length * 2, Length + need));
         _bytes.AsSpan(0, Length).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_bytes);
+        SpareArrays.Return(_bytes);
         _bytes = larger;
     }
 }

@@ -1,3 +1,5 @@
+using Praetor.Core.State.Txn;
+
 namespace Praetor.Core.State;
 
 /// <summary>Outcome of a command. A refusal is an expected result, not an exception.</summary>
@@ -25,6 +27,12 @@ public readonly record struct CommandResult(long Index, CommandOutcome Outcome, 
 {
     /// <summary>The kind of the refusal.</summary>
     public FailureKind Kind { get; init; }
+
+    /// <summary>
+    /// Stands for the payload of a transaction that has read more than the state keeps of a result. Its encoding is one large array, which
+    /// must not be made in apply, and which only the server of the client may need.
+    /// </summary>
+    public TxnOutcome? LongOutcome { get; init; }
 
     /// <summary>True when the command was applied.</summary>
     public bool IsApplied => Outcome == CommandOutcome.Applied;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
@@ -25,7 +24,7 @@ internal static class SnapshotReader
     /// <exception cref="InvalidDataException">The snapshot is malformed.</exception>
     public static long Read(Stream input, StateBatch state)
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
+        byte[] buffer = SpareArrays.Rent(64 * 1024);
         try
         {
             SnapshotHeader header = ReadHeader(ReadRecord(input, ref buffer));
@@ -45,7 +44,7 @@ internal static class SnapshotReader
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            SpareArrays.Return(buffer);
         }
     }
 
@@ -71,8 +70,8 @@ internal static class SnapshotReader
             int length = ReadLength(input);
             if (length > buffer.Length)
             {
-                ArrayPool<byte>.Shared.Return(buffer);
-                buffer = ArrayPool<byte>.Shared.Rent(length);
+                SpareArrays.Return(buffer);
+                buffer = SpareArrays.Rent(length);
             }
 
             input.ReadExactly(buffer, 0, length);

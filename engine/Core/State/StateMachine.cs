@@ -60,7 +60,7 @@ public sealed class StateMachine(IRecordHeap heap, RowSettings? rows = null)
                 : new CommandResult(clientIndex, CommandOutcome.Applied);
             if (applied is not null && entry.Kind == LogEntryKind.Command)
                 applied(CommandTable.KindOf(entry.Payload.Span));
-            resultBytes += results[i].Payload?.Length ?? 0;
+            resultBytes += results[i].LongOutcome is null ? results[i].Payload?.Length ?? 0 : LargeResultBytes;
             if (mayEndEarly && (resultBytes >= LargeResultBytes || changes.Count >= LargeChanges || changes.HasMarker))
                 break;
         }

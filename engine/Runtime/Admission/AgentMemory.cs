@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Memory;
 
@@ -26,6 +27,12 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// <summary>The reads that wait for their clients.</summary>
     public StalledReaders Readers { get; } = new(time, log);
 
+    /// <summary>The budget of requests with a body.</summary>
+    public RequestBudget Bodies => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.RequestBytes, FreeBytes, time));
+
+    /// <summary>The budget of requests with a long head.</summary>
+    public RequestBudget Heads => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.LongHeadBytes, FreeBytes, time));
+
     /// <summary>The state at the last look.</summary>
     public MemoryState State => _pressure.State;
 
@@ -50,10 +57,22 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// <summary>Carries out <see cref="MemoryEffects.ForgetOldRoots"/>. It must not wait for that. Null on a client agent.</summary>
     internal Action? ForgetOldRoots { get; set; }
 
+    private HostShape Host => new(heap.LimitBytes);
+
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>True from the mark of shedding on, garbage included. A holder that cannot wait for a collection then stops growing.</summary>
     public bool IsShort() => heap.UsedBytes >= Marks.SheddingBytes;
+
+    /// <summary>True if the agent may keep a further object of its own. It may wait for a collection.</summary>
+    public ValueTask<bool> HasRoomAsync() => FitsAsync(MemoryClaim.Ordinary);
+
+    /// <summary>The heap that work may take. Above the mark of shedding, collections tell how much of it is garbage.</summary>
+    private long FreeBytes()
+    {
+        MemoryMarks marks = Marks;
+        return marks.Before(0) - Math.Min(heap.UsedBytes, Math.Max(LiveBytes, marks.SheddingBytes));
+    }
 
     /// <summary>Adds the gauges.</summary>
     public void Measure(Meter meter)
@@ -63,6 +82,10 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         // Gauge [account]: An estimate of the bytes that an account keeps beside the state.
         meter.CreateObservableGauge("memory.account_bytes", () => ledger.Balances().Select(static account =>
             new Measurement<long>(account.Bytes, KeyValuePair.Create<string, object?>("account", AccountKinds.NameOf(account.Kind)))));
+        // Gauge: Bytes that requests with a body have claimed.
+        meter.CreateObservableGauge("requests.held_bytes", () => Bodies.HeldBytes);
+        // Gauge: Requests that wait for memory before their body is read.
+        meter.CreateObservableGauge("requests.waiting", () => (long)Bodies.Waiting);
         // Gauge: Bytes of the caches for reads.
         meter.CreateObservableGauge("reads.cached_bytes", () => ledger.Reads.KeptBytes);
         // Gauge: Bytes of reads under way, and of answers that clients have not read yet.

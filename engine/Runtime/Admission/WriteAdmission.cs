@@ -107,7 +107,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
         if (IsExhausted && !shortness.HasFlag(Shortness.Here))
             SetExhausted(false);
         CommandKind kind = CommandTable.KindOf(command.Span);
-        if (shortness == Shortness.None && !Growth.MayExceed(kind, command.Length, root, current) && !MayBeLarge(kind, root))
+        if (shortness == Shortness.None && !Growth.MayExceed(kind, command.Length, root, current) && !MayBeLarge(kind, command.Length, root))
             return default;
         var growth = new Growth(command.Span, root, current, uploadBytes);
         if (growth.Exceeded is { } limit)
@@ -140,9 +140,9 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
     }
 
     /// <summary>False if applying a command of a frequent kind certainly fits. Judges by the last look at the heap.</summary>
-    private bool MayBeLarge(CommandKind kind, StateRoot root)
+    private bool MayBeLarge(CommandKind kind, int lengthBytes, StateRoot root)
     {
-        long mostBytes = ApplyCost.Most(kind, root.Catalog);
+        long mostBytes = ApplyCost.Most(kind, root.Catalog) + ApplyCost.OfDecoding(kind, lengthBytes);
         if (mostBytes == 0 || _seenBytes == 0)
             return false;
         if (kind is CommandKind.Txn or CommandKind.Fenced)

@@ -1,9 +1,11 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
@@ -203,11 +205,25 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ReadOnlyMemory<byte> command = call.Request;
         var refusal = (command.IsEmpty ? default : (CommandKind)command.Span[0]) switch
         {
-            CommandKind.CatalogRegister => await _catalog.RegisterAsync(Read<RegisterRequest>(command.Span), call.Token, cancellation).ConfigureAwait(false),
+            CommandKind.CatalogRegister => await RegisterAsync(call, cancellation).ConfigureAwait(false),
             CommandKind.CatalogDeregister => await _catalog.DeregisterAsync(Read<DeregisterRequest>(command.Span), call.Token, cancellation).ConfigureAwait(false),
             _ => throw new ServerErrorException((byte)ServerError.Other, "client agents write to the catalog only"),
         };
         return ResultCodec.Encode(new CommandResult(0, refusal is null ? CommandOutcome.Applied : CommandOutcome.Refused, refusal?.Text));
+    }
+
+    /// <summary>One that can never fit is refused, and is no failure of the call: that would hold up the agent's other registrations.</summary>
+    private async ValueTask<RequestFailure?> RegisterAsync(TokenCall call, CancellationToken cancellation)
+    {
+        try
+        {
+            using RequestBudget.Claim? claim = server.Admission?.Memory.Bodies.TakeFor(call.Request.Length, RequestBudget.CopiesOfDocument);
+            return await _catalog.RegisterAsync(Read<RegisterRequest>(call.Request.Span), call.Token, cancellation).ConfigureAwait(false);
+        }
+        catch (RequestTooLargeException large)
+        {
+            return new RequestFailure(RequestFailure.LimitPrefix + large.Message, FailureKind.Limit);
+        }
     }
 
     private static T Read<T>(ReadOnlySpan<byte> command) where T : ICommand<T>

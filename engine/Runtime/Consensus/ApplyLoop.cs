@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Praetor.Core.Chunks;
 using Praetor.Core.Consensus;
 using Praetor.Core.Memory;
 using Praetor.Core.Mvcc;
@@ -45,7 +46,7 @@ internal sealed class ApplyLoop : LoopThread
     private readonly LogEntry[] _batch = new LogEntry[MaxBatch];
     private readonly Proposal?[] _owners = new Proposal?[MaxBatch];
     private readonly CommandResult[] _results = new CommandResult[MaxBatch];
-    private readonly List<long> _freed = [];
+    private readonly ChunkedList<long> _freed = [];
     private readonly Action<CommandKind> _onCommand;
     private long _appliedAt;
     private bool _isReportDue;
@@ -360,13 +361,13 @@ internal sealed class ApplyLoop : LoopThread
     private void Publish(long logBytes)
     {
         StateRoot root = _state.Root.ForReaders();
-        KvChange[]? writes = !_changes.Everything && _changes.KvChanges is { } known ? [.. known] : null;
+        IReadOnlyList<KvChange>? writes = _changes.Everything ? null : _changes.KvChanges?.Copy();
         var epoch = new KvEpoch(root, writes) { Purges = _changes.KvPurges.Count == 0 ? [] : [.. _changes.KvPurges] };
         _history.Add(epoch, root.Index, _changes.Superseded, NowMs, logBytes);
         // The history ends at a restore, and older roots would keep a whole state in memory.
         if (_changes.Everything)
             _history.ForgetOldRoots();
-        _memory.AfterChanges(Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count) + _changes.Names.Count);
+        _memory.AfterChanges(Math.Max(0, (Published.Loaded ?? root).Kv.Count - root.Kv.Count) + _changes.NameCount);
         Published.Publish(root);
         _watches.Publish(_changes);
         Signals.Raise(root.FeatureLevel, Servers, _changes);

@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 
@@ -54,7 +55,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
     /// <summary>Removes the versions that readers may need from those to free, and adds those that none needs any more.</summary>
     /// <param name="toFree">The versions.</param>
     /// <param name="wholeFromIndex">The oldest root that has none of them.</param>
-    public void Filter(List<long> toFree, long wholeFromIndex)
+    public void Filter(ChunkedList<long> toFree, long wholeFromIndex)
     {
         if (toFree.Count == 0 && !_hasEnded)
             return;
@@ -75,7 +76,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
     }
 
     /// <summary>Takes the values from all readers, because the server needs their room for another state.</summary>
-    public void Clear(List<long> toFree, long nextIndex)
+    public void Clear(ChunkedList<long> toFree, long nextIndex)
     {
         lock (_gate)
             _wholeFromIndex = nextIndex;
@@ -98,7 +99,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
 
     private long BytesOf(long version) => RecordBytes + heap.LengthOf(version);
 
-    private void Keep(List<long> toFree, Reader reader)
+    private void Keep(ChunkedList<long> toFree, Reader reader)
     {
         foreach (long version in toFree.Where(reader.MayNeed))
         {
@@ -109,7 +110,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
         toFree.RemoveAll(reader.MayNeed);
     }
 
-    private void RemoveEnded(List<long> toFree)
+    private void RemoveEnded(ChunkedList<long> toFree)
     {
         List<Reader> ended;
         lock (_gate)
@@ -122,7 +123,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
             Remove(reader, toFree);
     }
 
-    private void Remove(Reader reader, List<long> toFree)
+    private void Remove(Reader reader, ChunkedList<long> toFree)
     {
         Reader? before;
         lock (_gate)
@@ -165,7 +166,7 @@ internal sealed class HeldStates(IRecordHeap heap, Func<StateRoot> newest, Func<
 
         public long StateBytes => stateBytes;
 
-        public List<long> Kept { get; } = [];
+        public ChunkedList<long> Kept { get; } = [];
 
         public bool IsKeeper { get; set; }
 

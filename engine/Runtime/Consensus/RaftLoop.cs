@@ -15,7 +15,7 @@ namespace Praetor.Runtime.Consensus;
 internal sealed partial class RaftLoop : LoopThread
 {
     /// <summary>
-    /// Maximum number of queued proposals. More are refused, so that an overloaded server answers instead of running out of memory.
+    /// Maximum number of queued proposals; more are refused. <see cref="Admission.RequestBudget"/> bounds the bytes of long ones.
     /// </summary>
     public const int MaxQueuedProposals = 65_536;
 
@@ -41,6 +41,7 @@ internal sealed partial class RaftLoop : LoopThread
     private readonly LogTail _tail;
     private readonly List<LogEntry> _entries = [];
     private readonly List<Proposal?> _owners = [];
+    private readonly List<ReadOnlyMemory<byte>> _payloads = [];
     private readonly List<LogEntry> _sending = [];
     private List<Proposal> _incoming = [];
     private List<Proposal> _proposals = [];
@@ -179,6 +180,7 @@ internal sealed partial class RaftLoop : LoopThread
         if (_nextTickMs is { } due && NowMs >= due)
             Step(new Posted(RaftEvent.Tick(NowMs), null, null));
         FailOutdatedProposals();
+        CopyProposals();
         if (_proposals.Count > 0)
             Propose();
         if (Reads.TakeWaiting() is { } token)
@@ -263,6 +265,23 @@ internal sealed partial class RaftLoop : LoopThread
         }
     }
 
+    /// <summary>Copies the commands before the core sees them. A large one that finds no memory then costs only its own write.</summary>
+    private void CopyProposals()
+    {
+        for (int i = 0; i < _proposals.Count; i++)
+        {
+            try
+            {
+                _payloads.Add(_arena.Copy(_proposals[i].Command.Span));
+            }
+            catch (OutOfMemoryException)
+            {
+                _proposals[i].Fail(new OverloadedException());
+                _proposals.RemoveAt(i--);
+            }
+        }
+    }
+
     private void Propose()
     {
         if (_sizes.Length < _proposals.Count)
@@ -273,8 +292,8 @@ internal sealed partial class RaftLoop : LoopThread
         if (_effects.Refused == ProposalRefusal.None)
         {
             Meters?.Dispatched(_proposals.Count);
-            foreach (Proposal proposal in _proposals)
-                AddEntry(_effects.Entries[_entries.Count], _arena.Copy(proposal.Command.Span), proposal);
+            for (int i = 0; i < _proposals.Count; i++)
+                AddEntry(_effects.Entries[_entries.Count], _payloads[i], _proposals[i]);
         }
         else
         {
@@ -283,6 +302,7 @@ internal sealed partial class RaftLoop : LoopThread
         }
 
         _proposals.Clear();
+        _payloads.Clear();
     }
 
     private void AddEntry(in NewEntry entry, ReadOnlyMemory<byte> payload, Proposal? owner)

@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -31,6 +33,9 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
     public required BootstrapPromises Bootstrap { get; init; }
 
     public required RoomCalls Rooms { get; init; }
+
+    /// <summary>Bounds the writes that followers pass on. Optional.</summary>
+    public RequestBudget? Bodies { get; init; }
 
     public Tracer? Tracer { get; init; }
 
@@ -134,8 +139,20 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
         if (!consensus.IsReadyLeader)
             throw new NotLeaderException();
         using CommandBuffer command = Checked(request);
-        return await Writes.ProposeAsync(command, WriteOrigin.Client).ConfigureAwait(false);
+        try
+        {
+            using RequestBudget.Claim? claim = IsOfUpload(command) ? null : Bodies?.TakeFor(request.Length, RequestBudget.CopiesOfBody);
+            return await Writes.ProposeAsync(command, WriteOrigin.Client).ConfigureAwait(false);
+        }
+        catch (RequestTooLargeException large)
+        {
+            return Writes.Refused(RequestFailure.LimitPrefix + large.Message, FailureKind.Limit);
+        }
     }
+
+    /// <summary>Large writes have limits of their own, and a refused piece would waste all earlier ones.</summary>
+    private static bool IsOfUpload(CommandBuffer command) =>
+        CommandTable.KindOf(command.Span) is CommandKind.UploadPiece or CommandKind.UploadCommit or CommandKind.RestorePiece;
 
     /// <summary>Commands from other nodes must decode before they enter the log.</summary>
     private static CommandBuffer Checked(ReadOnlyMemory<byte> request)

@@ -30,7 +30,7 @@ internal static class ResultCodec
         writer.Int(result.Index);
         writer.Byte((byte)result.Outcome);
         writer.OptionalText(result.Refusal);
-        if (result.Payload is { } payload)
+        if ((result.LongOutcome?.Encode() ?? result.Payload) is { } payload)
             writer.Bytes(payload);
         return buffer.Span.ToArray();
     }

@@ -132,6 +132,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             Tracer = options.Tracer,
             Bootstrap = _promises,
             Rooms = rooms,
+            Bodies = options.Admission?.Memory.Bodies,
         };
         _meters = meter is null ? null : new ServerMeters(meter);
         _gauges = meter is null ? null : new ServerGauges(meter, this, time);

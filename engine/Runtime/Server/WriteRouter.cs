@@ -6,6 +6,7 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.Uploads;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -120,7 +121,10 @@ internal sealed class WriteRouter(ConsensusView consensus, LeaderClient leader, 
                 }
                 catch (ServerErrorException refused) when (refused.Code is (byte)ServerError.Overloaded)
                 {
-                    throw new OverloadedException();
+                    // This refusal, too, says nothing about an earlier attempt.
+                    if (mayBeWritten)
+                        break;
+                    throw new RequestsFullException("the leader has too many writes under way");
                 }
                 catch (ServerErrorException refused) when (refused.Message == ConsensusRpcHandler.Undecodable && IsAboveLevel(command))
                 {

@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.State;
 using Praetor.Core.State.Sessions;
 
@@ -13,26 +14,27 @@ internal sealed class SessionClock
     /// <summary>Pause before a failed attempt to end a session or delay is repeated.</summary>
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(10);
 
+    /// <summary>Most sessions that end at once. With the leader's other duties, at most 512 of its writes are under way.</summary>
+    internal const int MaxEnding = 192;
+
+    /// <summary>Most delays that end at once. They share their commands.</summary>
+    private const int MaxDelays = 1024;
+
     private const int MinGarbage = 1024;
 
-    private readonly Dictionary<string, TimeSpan> _deadlines = new(StringComparer.OrdinalIgnoreCase);
-    private readonly HashSet<string> _ending = new(StringComparer.OrdinalIgnoreCase);
-    private readonly PriorityQueue<string, TimeSpan> _sessions = new();
-    private readonly PriorityQueue<(byte[] Key, long Since), TimeSpan> _delays = new();
-    private long? _term;
+    private readonly ChunkedMap<string, TimeSpan> _deadlines = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ChunkedMap<string, bool> _ending = new(StringComparer.OrdinalIgnoreCase);
+    private readonly DeadlineQueue<string> _sessions = new();
+    private readonly DeadlineQueue<(byte[] Key, long Since)> _delays = new();
+
+    /// <summary>The term in which the times were started; null if this server did not lead.</summary>
+    public long? Term { get; private set; }
 
     /// <summary>Number of sessions in the queue, including renewed and removed ones.</summary>
     public int Queued => _sessions.Count;
 
     /// <summary>The earliest time at which <see cref="TakeDue"/> has work; <see cref="TimeSpan.MaxValue"/> if nothing is queued.</summary>
-    public TimeSpan NextDue
-    {
-        get
-        {
-            TimeSpan next = _sessions.TryPeek(out _, out TimeSpan session) ? session : TimeSpan.MaxValue;
-            return _delays.TryPeek(out _, out TimeSpan delay) && delay < next ? delay : next;
-        }
-    }
+    public TimeSpan NextDue => _sessions.NextDue < _delays.NextDue ? _sessions.NextDue : _delays.NextDue;
 
     /// <summary>
     /// Sets the term in which this server leads, or null. Each new term restarts all times, because another leader may have renewed
@@ -40,16 +42,16 @@ internal sealed class SessionClock
     /// </summary>
     public void Lead(long? term, StateRoot root, TimeSpan now)
     {
-        if (term == _term)
+        if (term == Term)
             return;
-        _term = term;
+        Term = term;
         Restart(root, now);
     }
 
     /// <summary>Updates the queue after sessions or delays have changed; <paramref name="root"/> is the new state.</summary>
     public void Applied(ChangeSet changes, StateRoot root, TimeSpan now)
     {
-        if (_term is null)
+        if (Term is null)
             return;
         if (changes.Everything)
         {
@@ -62,8 +64,8 @@ internal sealed class SessionClock
             Begin(session, now);
         foreach (string id in changes.SessionsEnded)
         {
-            _deadlines.Remove(id);
-            _ending.Remove(id);
+            _deadlines.Remove(id, out _);
+            _ending.Remove(id, out _);
         }
 
         foreach ((byte[] key, LockDelay delay) in changes.LockDelays)
@@ -78,44 +80,44 @@ internal sealed class SessionClock
     /// </summary>
     public bool Renew(SessionRecord session, long? term, TimeSpan now)
     {
-        if (term is null || term != _term || !_deadlines.ContainsKey(session.Id))
+        if (term is null || term != Term || !_deadlines.TryGetValue(session.Id, out _))
             return true;
-        if (_ending.Contains(session.Id))
+        if (_ending.TryGetValue(session.Id, out _))
             return false;
-        _deadlines[session.Id] = Deadline(session, now);
+        _deadlines.GetOrAdd(session.Id) = Deadline(session, now);
         return true;
     }
 
     /// <summary>
-    /// Returns the expired sessions and delays. They are returned again after a pause while the state still contains them.
+    /// Returns the next batch of expired sessions and delays. They are returned again after a pause while the state still contains them.
     /// </summary>
     public void TakeDue(TimeSpan now, List<string> ended, List<(byte[] Key, long Since)> over)
     {
         // A renewed session stays in the queue with its old time, and gets the new one when that is reached.
-        while (_sessions.TryPeek(out string? id, out TimeSpan due) && due <= now)
+        while (_sessions.NextDue <= now && ended.Count < MaxEnding)
         {
-            _sessions.Dequeue();
+            string id = _sessions.Take();
             if (!_deadlines.TryGetValue(id, out TimeSpan deadline))
                 continue;
             if (deadline <= now)
             {
                 ended.Add(id);
-                _ending.Add(id);
-                _deadlines[id] = deadline = now + s_retryPause;
+                _ending.GetOrAdd(id);
+                _deadlines.GetOrAdd(id) = deadline = now + s_retryPause;
             }
 
-            _sessions.Enqueue(id, deadline);
+            _sessions.Add(id, deadline);
         }
 
-        while (_delays.TryPeek(out _, out TimeSpan due) && due <= now)
-            over.Add(_delays.Dequeue());
+        while (_delays.NextDue <= now && over.Count < MaxDelays)
+            over.Add(_delays.Take());
     }
 
     /// <summary>Schedules delays again after a pause, because their end did not enter the log.</summary>
     public void Failed(IReadOnlyList<(byte[] Key, long Since)> over, TimeSpan now)
     {
         foreach ((byte[] Key, long Since) delay in over)
-            _delays.Enqueue(delay, now + s_retryPause);
+            _delays.Add(delay, now + s_retryPause);
     }
 
     private void Restart(StateRoot root, TimeSpan now)
@@ -124,7 +126,7 @@ internal sealed class SessionClock
         _ending.Clear();
         _sessions.Clear();
         _delays.Clear();
-        if (_term is null)
+        if (Term is null)
             return;
         foreach (SessionRecord session in root.Sessions.All())
             Begin(session, now);
@@ -136,8 +138,8 @@ internal sealed class SessionClock
     private void DropGarbage()
     {
         _sessions.Clear();
-        foreach ((string id, TimeSpan deadline) in _deadlines)
-            _sessions.Enqueue(id, deadline);
+        foreach ((string id, TimeSpan deadline) in _deadlines.Pairs)
+            _sessions.Add(id, deadline);
     }
 
     private void Begin(SessionRecord session, TimeSpan now)
@@ -145,11 +147,11 @@ internal sealed class SessionClock
         if (session.TtlNs <= 0)
             return;
         TimeSpan deadline = Deadline(session, now);
-        _deadlines[session.Id] = deadline;
-        _sessions.Enqueue(session.Id, deadline);
+        _deadlines.GetOrAdd(session.Id) = deadline;
+        _sessions.Add(session.Id, deadline);
     }
 
-    private void Begin(byte[] key, LockDelay delay, TimeSpan now) => _delays.Enqueue((key, delay.Index), now + TimeSpan.FromTicks(delay.DelayNs / 100));
+    private void Begin(byte[] key, LockDelay delay, TimeSpan now) => _delays.Add((key, delay.Index), now + TimeSpan.FromTicks(delay.DelayNs / 100));
 
     private static TimeSpan Deadline(SessionRecord session, TimeSpan now) => now + (2 * TimeSpan.FromTicks(session.TtlNs / 100));
 }

@@ -31,6 +31,9 @@ internal sealed class SessionTimers : IDisposable
     /// <summary>The term of leadership at the last applied batch. Only the apply loop uses it.</summary>
     private long? _appliedTerm;
 
+    /// <summary>True while due sessions and delays are being ended. The timer is set again afterwards.</summary>
+    private bool _isEnding;
+
     public SessionTimers(ILeadership server, TimeProvider time)
     {
         _duties = new Duties(time);
@@ -102,22 +105,52 @@ internal sealed class SessionTimers : IDisposable
 
     private void Look()
     {
-        var ended = new List<string>();
-        var over = new List<(byte[] Key, long Since)>();
+        lock (_gate)
+        {
+            if (_isEnding)
+                return;
+            _isEnding = true;
+        }
+
+        _duties.Track("session expiry", EndAllDueAsync());
+    }
+
+    /// <summary>One batch at a time: after an election all sessions can expire together, and a write for each would fill the heap.</summary>
+    private async Task EndAllDueAsync()
+    {
+        try
+        {
+            while (TakeDue(out List<string> ended, out List<(byte[] Key, long Since)> over))
+            {
+                IEnumerable<Task> delays = EndLockDelays.Of(over).Select(EndDelaysAsync);
+                await Task.WhenAll(ended.Select(InvalidateAsync).Concat(delays)).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _isEnding = false;
+                _lookAt = TimeSpan.MaxValue;
+                // The term may have changed after the last batch was taken.
+                LookBy(_clock.Term == _server.ReadyTerm ? _clock.NextDue : Now);
+            }
+        }
+    }
+
+    private bool TakeDue(out List<string> ended, out List<(byte[] Key, long Since)> over)
+    {
+        ended = [];
+        over = [];
         lock (_gate)
         {
             TimeSpan now = Now;
             long? term = _server.ReadyTerm;
             _clock.Lead(term, term is null ? StateRoot.Empty : _server.Root, now);
             _clock.TakeDue(now, ended, over);
-            _lookAt = TimeSpan.MaxValue;
-            LookBy(_clock.NextDue);
         }
 
-        foreach (string id in ended)
-            _duties.Track("session expiry", InvalidateAsync(id));
-        foreach (EndLockDelays command in EndLockDelays.Of(over))
-            _duties.Track("lock delays", EndDelaysAsync(command));
+        return ended.Count + over.Count > 0 && !_duties.Stopping.IsCancellationRequested;
     }
 
     private async Task EndDelaysAsync(EndLockDelays command)
@@ -133,7 +166,6 @@ internal sealed class SessionTimers : IDisposable
             {
                 if (!isApplied)
                     _clock.Failed(command.Ended, Now);
-                LookBy(_clock.NextDue);
             }
         }
     }

@@ -36,6 +36,9 @@ public sealed class MetricStore : IDisposable
     /// <summary>Longer values of labels are cut. Clients choose some, such as the name of a service that they ask for.</summary>
     private const int MaxLabelLength = 512;
 
+    /// <summary>All label values of one instrument. That is enough for all its series with usual names.</summary>
+    private const int MaxLabelChars = 100 * MaxSeries;
+
     /// <summary>Intervals after which the older half of what quantiles are made of goes.</summary>
     private const int AgeAfter = 30;
 
@@ -260,6 +263,7 @@ public sealed class MetricStore : IDisposable
         private readonly ConcurrentDictionary<LabelValues, MetricSeries> _series = new();
         private MetricSeries? _bare;
         private bool _isFull;
+        private int _labelChars;
 
         public MetricKind Kind => kind;
 
@@ -291,8 +295,9 @@ public sealed class MetricStore : IDisposable
         private MetricSeries? TryAdd(LabelValues values, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             // Counting takes all locks of the dictionary.
-            if (_isFull || (_isFull = _series.Count >= MaxSeries))
+            if (_isFull || (_isFull = _series.Count >= MaxSeries || _labelChars >= MaxLabelChars))
                 return null;
+            Interlocked.Add(ref _labelChars, values.Length);
             var labels = new List<KeyValuePair<string, string>>();
             foreach (KeyValuePair<string, object?> tag in tags[..Math.Min(tags.Length, 3)])
                 labels.Add(KeyValuePair.Create(tag.Key, ValueOf(tag) ?? ""));
@@ -308,6 +313,8 @@ public sealed class MetricStore : IDisposable
     /// <summary>Values of up to three labels, in the order in which the instrument gives them.</summary>
     private readonly record struct LabelValues(string? First, string? Second, string? Third)
     {
+        public int Length => (First?.Length ?? 0) + (Second?.Length ?? 0) + (Third?.Length ?? 0);
+
         public override int GetHashCode()
         {
             int hash = Second is null ? QuickHash.Of(First) : QuickHash.Of(Second, QuickHash.Of(First));

@@ -1,3 +1,5 @@
+using Praetor.Core.Chunks;
+
 namespace Praetor.Runtime.Uploads;
 
 /// <summary>
@@ -11,7 +13,7 @@ internal sealed class HeldValues
 
     private readonly Lock _gate = new();
     private readonly Dictionary<long, int> _readers = [];
-    private readonly List<long> _replaced = [];
+    private List<long> _replaced = [];
 
     /// <summary>Keeps a version until the result is disposed, once.</summary>
     public IDisposable Hold(long version)
@@ -21,21 +23,23 @@ internal sealed class HeldValues
     }
 
     /// <summary>Removes the held versions from those to free, and adds those that are no longer held.</summary>
-    public void Filter(List<long> toFree)
+    public void Filter(ChunkedList<long> toFree)
     {
         lock (_gate)
         {
             if (_readers.Count == 0 && _replaced.Count == 0)
                 return;
-            toFree.InsertRange(0, _replaced);
-            _replaced.Clear();
-            for (int i = toFree.Count - 1; i >= 0 && _replaced.Count < MaxReplaced; i--)
+            toFree.RemoveAll(version =>
             {
-                if (!_readers.ContainsKey(toFree[i]))
-                    continue;
-                _replaced.Insert(0, toFree[i]);
-                toFree.RemoveAt(i);
-            }
+                bool isRead = _readers.ContainsKey(version);
+                if (isRead)
+                    _replaced.Add(version);
+                return isRead;
+            });
+            List<long> kept = [.. _replaced.Where(_readers.ContainsKey).TakeLast(MaxReplaced)];
+            foreach (long version in _replaced.Except(kept))
+                toFree.Add(version);
+            _replaced = kept;
         }
     }
 

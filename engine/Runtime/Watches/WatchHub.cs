@@ -84,7 +84,8 @@ public sealed class WatchHub : IDisposable
 
         foreach (byte[] key in changes.KvKeys)
             PublishKey(key);
-        PublishNames(changes.Names);
+        if (changes.NameCount > 0)
+            PublishNames(changes.Names);
         foreach (WatchTable table in changes.Tables)
             Wake(WatchKind.Table, [(byte)table]);
     }
@@ -130,7 +131,7 @@ public sealed class WatchHub : IDisposable
         }
     }
 
-    private void PublishNames(IReadOnlySet<(WatchKind Kind, string Name)> names)
+    private void PublishNames(IEnumerable<(WatchKind Kind, string Name)> names)
     {
         Span<byte> buffer = stackalloc byte[256];
         foreach ((WatchKind kind, string name) in names)

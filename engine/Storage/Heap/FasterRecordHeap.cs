@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Numerics;
 using FASTER.core;
@@ -6,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Chunks;
 using Praetor.Core.Ports;
 using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty, Praetor.Storage.Heap.HeapFunctions>;
 
@@ -54,7 +54,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     private readonly HeapCompaction _compaction;
     private readonly int _maxPieceBytes;
     private readonly Session _writer;
-    private readonly RecordSizes _sizes = new();
+    private readonly ChunkedMap<long, int> _sizes = new();
     // Readers take it only after a miss.
     private readonly Lock _sizesGate = new();
     // Used only by the writing thread.
@@ -125,7 +125,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         }
 
         lock (_sizesGate)
-            _sizes.Add(version, record.Length);
+            _sizes.GetOrAdd(version) = record.Length;
         Grown(record.Length, LogBytesOf(record.Length));
     }
 
@@ -137,7 +137,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         int length = (before?.Length ?? 0) + bytes.Length;
         _appended[version] = new Appended(length, WritePieces(version, before?.Pieces ?? 0, bytes));
         lock (_sizesGate)
-            _sizes.Set(version, length);
+            _sizes.GetOrAdd(version) = length;
         Grown(bytes.Length, LogBytesOf(length) - (before is null ? 0 : LogBytesOf(before.Length)));
     }
 
@@ -207,7 +207,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     public int LengthOf(long version)
     {
         lock (_sizesGate)
-            return _sizes.TryGet(version, out int length) ? length : 0;
+            return _sizes.TryGetValue(version, out int length) ? length : 0;
     }
 
     /// <inheritdoc/>
@@ -269,7 +269,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         long version = key < 0 ? ~key >> PieceBits : key;
         lock (_sizesGate)
         {
-            if (!_sizes.TryGet(version, out int length))
+            if (!_sizes.TryGetValue(version, out int length))
                 return false;
             Appended? appended = _appended.GetValueOrDefault(version);
             long piece = PieceKey(version, 0) - key;
@@ -287,7 +287,7 @@ public sealed class FasterRecordHeap : IRecordHeap
 
     private RecordRead ReadPieces<TReader>(long version, int total, ref TReader reader) where TReader : struct, IRecordReader
     {
-        byte[] whole = ArrayPool<byte>.Shared.Rent(total);
+        byte[] whole = SpareArrays.Rent(total);
         try
         {
             for (int at = 0, piece = 0; at < total; piece++)
@@ -304,7 +304,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(whole);
+            SpareArrays.Return(whole);
         }
     }
 

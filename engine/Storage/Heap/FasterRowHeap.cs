@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using FASTER.core;
 using Praetor.Core;
+using Praetor.Core.Chunks;
 using Praetor.Core.Memory;
 using Praetor.Core.Ports;
 using Session = FASTER.core.ClientSession<long, FASTER.core.SpanByte, int, Praetor.Storage.Heap.HeapOutput, FASTER.core.Empty,
@@ -39,7 +40,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
 
     private readonly ConcurrentDictionary<long, byte[]> _plain = new();
     // By slot: 0 if it is empty, and negative for a plain array.
-    private volatile int[] _lengths = [];
+    private readonly ChunkedList<int> _lengths = [];
     private volatile RowLog? _log;
     private long _plainBytes;
     private long _loggedBytes;
@@ -61,13 +62,8 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     /// <inheritdoc/>
     public void Put(int slot, ReadOnlySpan<byte> row)
     {
-        if (slot >= _lengths.Length)
-        {
-            int[] longer = _lengths;
-            Array.Resize(ref longer, Math.Max(16, slot + (slot / 2)));
-            _lengths = longer;
-        }
-
+        while (slot >= _lengths.Count)
+            _lengths.Add(0);
         LiveBytes += row.Length;
         if (row.Length > MaxLoggedBytes || (_log is null && LiveBytes <= plainBytes))
         {
@@ -128,7 +124,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
         {
             // Moved rows need boundaries, too, or a later step would have to take them all at once.
             heap._log!.NoteBoundary();
-            return heap._lengths[key] <= 0;
+            return heap._lengths[(int)key] <= 0;
         }
     }
 

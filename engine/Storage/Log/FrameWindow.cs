@@ -1,5 +1,5 @@
-using System.Buffers;
 using Microsoft.Win32.SafeHandles;
+using Praetor.Core;
 
 namespace Praetor.Storage.Log;
 
@@ -9,7 +9,7 @@ internal sealed class FrameWindow(SafeFileHandle file) : IDisposable
     private const int WindowBytes = 1024 * 1024;
 
     private readonly long _length = RandomAccess.GetLength(file);
-    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(WindowBytes);
+    private byte[] _bytes = SpareArrays.Rent(WindowBytes);
     private long _from;
     private int _held;
 
@@ -32,14 +32,14 @@ internal sealed class FrameWindow(SafeFileHandle file) : IDisposable
         return frame.Length == header.FrameBytes;
     }
 
-    public void Dispose() => ArrayPool<byte>.Shared.Return(_bytes);
+    public void Dispose() => SpareArrays.Return(_bytes);
 
     private void Fill(long offset, int count)
     {
         if (count > _bytes.Length)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
-            _bytes = ArrayPool<byte>.Shared.Rent(count);
+            SpareArrays.Return(_bytes);
+            _bytes = SpareArrays.Rent(count);
         }
 
         _from = offset;

@@ -142,7 +142,7 @@ internal sealed class ReadScenario
         ViewContent content = view.Content ?? throw new InvalidOperationException($"{topic} has no content: {view.End}");
         // Views use the budget of the process, which other tests share. So only their own caches are evicted.
         if (_random.OneIn(20))
-            content.Root.Catalog.ByName.Groups.Scan([]).CopyValues().ForEach(group => group.Keeper.Evict());
+            content.Root.Catalog.ByName.Groups.Scan([]).Values().ToList().ForEach(group => group.Keeper.Evict());
         return new(_client, content.Root, _writes.Model, content.Rights.Caller, view);
     }
 

@@ -43,7 +43,7 @@ public sealed class FullServerTests : IAsyncLifetime
             _server.Runtime.ProposeAsync(new RunTxn([new() { Verb = TxnVerb.KvSet, Key = key }, read]).Encode(), default).AsTask()));
         await _server.StartAsync();
 
-        Assert.Equal(keys, results.Select(static result => TxnOutcome.Decode(result.Payload).Results[0].Key!));
+        Assert.Equal(keys, results.Select(static result => TxnOutcome.Of(result).Results[0].Key!));
         Assert.Equal(11, _server.Runtime.Root.Kv.Count);
     }
 

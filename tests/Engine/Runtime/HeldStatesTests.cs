@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
 using Praetor.Storage.Heap;
@@ -72,14 +73,15 @@ public sealed class HeldStatesTests : IDisposable
     }
 
     /// <summary>Replaces some versions in turn, without a history window. Returns those that are freed.</summary>
-    private List<long> Replace(params long[] versions)
+    private ChunkedList<long> Replace(params long[] versions)
     {
         foreach (long _ in versions)
             _heap.Put(++_lastVersion, new byte[100]);
         _root = _root with { Index = _root.Index + 1 };
-        List<long> toFree = [.. versions];
+        ChunkedList<long> toFree = [.. versions];
         _states.Filter(toFree, _root.Index);
-        toFree.ForEach(_heap.Free);
+        foreach (long version in toFree)
+            _heap.Free(version);
         return toFree;
     }
 }

@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -148,7 +149,7 @@ public sealed partial class WriteAdmissionTests
     public void Old_roots_that_are_forgotten_keep_their_values_for_running_reads()
     {
         var window = new HistoryWindow<string>(new HistoryOptions(MaxIndexes: 5));
-        List<long> freed = [];
+        ChunkedList<long> freed = [];
         window.Add("old", 1, [], nowMs: 0);
         window.Add("new", 2, [7], nowMs: 0);
 

@@ -111,7 +111,7 @@ public sealed class UploadTests
         _state.Put("k", new string('x', 1 << 20));
         CommandResult result = _state.Apply(new RunTxn([.. Enumerable.Repeat(new TxnOp { Verb = TxnVerb.KvGet, Key = "k"u8.ToArray() }, 200)]).Encode());
 
-        Assert.Equal((127, "the transaction reads more than 134217728 bytes"), Assert.Single(TxnOutcome.Decode(result.Payload).Errors));
+        Assert.Equal((127, "the transaction reads more than 134217728 bytes"), Assert.Single(TxnOutcome.Of(result).Errors));
     }
 
     [Theory]

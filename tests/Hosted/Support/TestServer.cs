@@ -53,6 +53,9 @@ public sealed record TestServerOptions
     /// <summary>Watches the memory. Optional.</summary>
     public WriteAdmission? Admission { get; init; }
 
+    /// <summary>The budget of requests with a body; by default that of this machine.</summary>
+    public RequestBudget? Bodies { get; init; }
+
     /// <summary>Maps the routes of the room under test, beside those of KV and status.</summary>
     public Action<RouteTable, ApiServices> Map { get; init; } = static (_, _) => { };
 }
@@ -121,7 +124,14 @@ public sealed class TestServer : IAsyncDisposable
         if (options.FeatureLevel > 0)
             await runtime.ProposeAsync(new SetFeatureLevel(options.FeatureLevel).Encode(), CancellationToken.None);
         var authority = new TestAuthority(runtime, options.Time);
-        var services = new ApiServices(runtime, options.Http, options.Time, options.Loggers) { Callers = options.Callers, Authority = authority.Control, Issuer = authority.Issuer, Changes = new RecentChanges(runtime, options.Time) };
+        var services = new ApiServices(runtime, options.Http, options.Time, options.Loggers)
+        {
+            Budgets = options.Bodies is { } bodies ? new(options.Http) { Bodies = bodies } : new(options.Http),
+            Callers = options.Callers,
+            Authority = authority.Control,
+            Issuer = authority.Issuer,
+            Changes = new RecentChanges(runtime, options.Time),
+        };
         var routes = new RouteTable();
         KvEndpoints.Map(routes);
         StatusEndpoints.Map(routes);

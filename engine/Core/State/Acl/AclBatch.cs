@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Acl;
+using Praetor.Core.Chunks;
 using Praetor.Core.Codec;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog;
@@ -143,7 +144,7 @@ internal sealed class AclBatch(AclTables tables, ChangeSet changes)
         if (!result.IsApplied)
             return result;
         string lower = CatalogKey.Lower(name);
-        BindingRule[] rules = [.. _rules.All().Where(rule => CatalogKey.Lower(rule.AuthMethod) == lower)];
+        ChunkedList<BindingRule> rules = [.. _rules.All().Where(rule => CatalogKey.Lower(rule.AuthMethod) == lower)];
         foreach (BindingRule rule in rules)
             _rules.Remove(index, rule);
         foreach (AclToken token in _byMethod.Scan(CatalogKey.Below(name)).CopyValues())

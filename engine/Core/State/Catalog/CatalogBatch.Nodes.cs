@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog.Rows;
 using Praetor.Core.State.Leases;
@@ -37,7 +38,7 @@ internal sealed partial class CatalogBatch
     /// <summary>Returns all nodes, including writes of this batch.</summary>
     public RowCursor<NodeRecord> AllNodes()
     {
-        var versions = new List<long>();
+        ChunkedList<long> versions = [];
         foreach ((_, NodeEntry entry) in _nodes.Scan([]))
             versions.Add(entry.Version);
         return new(_rows, versions);

@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.State.Catalog.Rows;
 
 namespace Praetor.Core.State.Catalog;
@@ -10,7 +11,8 @@ internal readonly record struct CatalogLoss(string Node, string? CheckId);
 /// <summary>Interaction of the catalog with sessions (http-core 7.3).</summary>
 internal sealed partial class CatalogBatch
 {
-    private readonly Queue<CatalogLoss> _losses = new();
+    private readonly ChunkedList<CatalogLoss> _losses = [];
+    private int _takenLosses;
 
     /// <summary>True if a node or check was removed that sessions may depend on.</summary>
     public bool HasLosses => _losses.Count > 0;
@@ -19,10 +21,20 @@ internal sealed partial class CatalogBatch
     public IReadOnlyCollection<CatalogLoss> Losses => _losses;
 
     /// <summary>Removes and returns the next entry, or null.</summary>
-    public CatalogLoss? TakeLoss() => _losses.TryDequeue(out CatalogLoss loss) ? loss : null;
+    public CatalogLoss? TakeLoss()
+    {
+        if (_takenLosses < _losses.Count)
+            return _losses[_takenLosses++];
+        ForgetLosses();
+        return null;
+    }
 
     /// <summary>Discards all entries.</summary>
-    public void ForgetLosses() => _losses.Clear();
+    public void ForgetLosses()
+    {
+        _losses.Clear();
+        _takenLosses = 0;
+    }
 
     /// <summary>Finds a check, including writes of this batch.</summary>
     public CheckRecord? FindCheck(string node, string checkId) => _checks.Find(CatalogKey.Of(node, checkId));
@@ -43,6 +55,6 @@ internal sealed partial class CatalogBatch
     private void NoteLoss(CheckRecord check)
     {
         if (_state is { MayHaveSessions: true } && _state.Sessions.DependOn(check))
-            _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
+            _losses.Add(new CatalogLoss(check.Node, check.CheckId));
     }
 }

@@ -225,7 +225,7 @@ internal sealed partial class CatalogBatch
             RemoveCheck(index, check);
         foreach (ServiceRecord service in ServicesOn(node.Name))
             RemoveService(index, service);
-        _losses.Enqueue(new CatalogLoss(node.Name, null));
+        _losses.Add(new CatalogLoss(node.Name, null));
         DropNode(node.Name, isReplaced: false);
         ReplaceLease(LeaseKind.Node, CatalogKey.Of(node.Name), node.LeaseMs, default);
         _indexes = _indexes with { NodeRemoved = index };

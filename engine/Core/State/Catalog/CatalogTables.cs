@@ -160,7 +160,9 @@ public sealed class CatalogTables
     /// <summary>Returns the checks of an instance's node, then its own.</summary>
     internal List<long> CheckVersionsOf(ServiceRecord service)
     {
-        List<long> versions = CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(service.Node, "")).CopyValues();
+        List<long> versions = [];
+        foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(service.Node, "")))
+            versions.Add(version);
         if (service.Id.Length == 0)
             return versions;
         foreach ((_, long version) in CheckTable.ByInstance.Scan(CatalogKey.BelowInstance(service.Node, service.Id)))

@@ -1,3 +1,4 @@
+using Praetor.Core.Chunks;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog.Rows;
 
@@ -84,7 +85,7 @@ internal sealed class InstanceGroupsBatch(
     /// <summary>Returns the last instance of each name.</summary>
     public RowCursor<ServiceRecord> LastMembers()
     {
-        var last = new List<long>();
+        ChunkedList<long> last = [];
         ReadOnlySpan<byte> name = [];
         foreach ((ReadOnlyMemory<byte> key, long version) in _members.Scan([]))
         {

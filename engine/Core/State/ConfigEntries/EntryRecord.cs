@@ -17,7 +17,9 @@ namespace Praetor.Core.State.ConfigEntries;
 /// <param name="ModifyIndex">Log index of the last change.</param>
 public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> Document, long CreateIndex = 0, long ModifyIndex = 0)
 {
+    // Set only if the record was made from it.
     private ConfigEntry? _entry;
+    private ParsedEntry? _parsed;
     private ulong _hash;
 
     // After a SetIntention, the document exists only in these parts. Successive versions share nearly all of them.
@@ -29,8 +31,8 @@ public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> 
     /// <summary>Length of <see cref="Document"/>, without building it.</summary>
     internal int DocumentLength => _parts?.DocumentLength ?? Document.Length;
 
-    /// <summary>The entry; null if this release cannot read it. It is read on first use.</summary>
-    public ConfigEntry? Entry => _entry ??= Read();
+    /// <summary>The entry; null if this release cannot read it. It is parsed on first use, and cached.</summary>
+    public ConfigEntry? Entry => _entry ?? _parsed?.Find() ?? Parse();
 
     /// <summary>Changes with the content, without indexes and without what only servers set (mesh 3.1).</summary>
     public ulong Hash => _hash != 0 ? _hash : _hash = Fnv64.Of(Entry is { } entry ? entry.Kind.Encode(entry, hasStatus: false) : Document.Span);
@@ -48,7 +50,9 @@ public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> 
     internal EntryRecord? With(SetIntention change, long index)
     {
         // The form in memory differs between servers, and must not decide the result.
-        ServiceIntentions? entry = _entry is ServiceIntentions { Sources: SourceList } split ? split : SourceList.Read(Document);
+        ServiceIntentions? entry = (_entry ?? _parsed?.Find()) is ServiceIntentions { Sources: SourceList } split
+            ? split
+            : SourceList.Read(Document);
         return (entry?.Sources as SourceList)?.With(entry!.Name, change.Source, change.Text) is { } sources
             ? new EntryRecord(Kind, Name, default, CreateIndex, index) { _entry = entry.With(sources), _parts = sources }
             : null;
@@ -86,6 +90,15 @@ public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> 
 
     private static string[] LinksOf(ConfigEntry entry) => entry is not TerminatingGateway { Services: { } services } ? []
         : [.. services.Select(static service => service.Name).Where(static name => name is not (HostNames.Wildcard or "")).Distinct(StringComparer.OrdinalIgnoreCase)];
+
+    private ConfigEntry? Parse()
+    {
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        if (Read() is not { } entry)
+            return null;
+        _parsed = new ParsedEntry(entry, GC.GetAllocatedBytesForCurrentThread() - before);
+        return entry;
+    }
 
     private ConfigEntry? Read()
     {

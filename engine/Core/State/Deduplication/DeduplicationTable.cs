@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Praetor.Core.Chunks;
 using Praetor.Core.Mvcc;
 
 namespace Praetor.Core.State.Deduplication;
@@ -50,7 +51,7 @@ internal sealed class ForwardedBatch(DeduplicationTable table)
     /// Maximum length of a stored payload, such as the values read by a transaction. A retry of a longer one only learns that it was
     /// applied.
     /// </summary>
-    private const int MaxKeptPayload = 1024 * 1024;
+    public const int MaxKeptPayload = 1024 * 1024;
 
     /// <summary>Results are removed in groups of this size, because each removal copies a node of the index.</summary>
     private const int ForgottenTogether = 16;
@@ -79,7 +80,7 @@ internal sealed class ForwardedBatch(DeduplicationTable table)
         settled = Math.Max(settled, known.Settled);
         if (settled / ForgottenTogether > known.Settled / ForgottenTogether)
             Forget(origin, (ulong)settled - 1);
-        if (result.Payload is { Length: > MaxKeptPayload })
+        if (result.Payload is { Length: > MaxKeptPayload } || result.LongOutcome is not null)
             result = new CommandResult(result.Index, CommandOutcome.Refused, "the transaction was applied, its answer is lost");
         _results.Set(DeduplicationTable.ResultKey(origin, number, stackalloc byte[DeduplicationTable.KeyBytes]), result);
         _origins.Set(origin, new ForwardingOrigin(settled, result.Index));
@@ -96,7 +97,7 @@ internal sealed class ForwardedBatch(DeduplicationTable table)
 
     private void ForgetIdle(long index)
     {
-        var idle = new List<ReadOnlyMemory<byte>>();
+        ChunkedList<ReadOnlyMemory<byte>> idle = [];
         foreach ((ReadOnlyMemory<byte> origin, ForwardingOrigin known) in _origins.Scan([]))
         {
             if (index - known.LastIndex > IdleEntries)

@@ -68,19 +68,27 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
     /// <summary>Drops everything about one key, or about all with a prefix.</summary>
     public void Forget(byte[] key, bool isPrefix)
     {
-        List<KeyValuePair<ReadOnlyMemory<byte>, KeptVersions>> found = isPrefix ? [.. Versions.Scan(key)]
-            : Versions.TryGet(key, out KeptVersions? known) ? [KeyValuePair.Create<ReadOnlyMemory<byte>, KeptVersions>(key, known)] : [];
-        foreach ((ReadOnlyMemory<byte> each, KeptVersions versions) in found)
+        if (!isPrefix)
         {
-            byte[] owned = each.ToArray();
-            foreach (PastVersion version in versions.All)
-                Dropped(owned, version);
-            Versions.Remove(owned);
-            ByAge.Remove(AgeOf(owned, versions.Place));
+            if (Versions.TryGet(key, out KeptVersions? known))
+                Forget(key, known);
+            return;
         }
+
+        // The committed version stays as it is, so the scan needs no copy.
+        foreach ((ReadOnlyMemory<byte> each, KeptVersions versions) in Versions.Commit().Scan(key))
+            Forget(each.ToArray(), versions);
     }
 
     private static int SizeOf(byte[] key, PastVersion version) => key.Length + version.ContentBytes + VersionBytes;
+
+    private void Forget(byte[] key, KeptVersions versions)
+    {
+        foreach (PastVersion version in versions.All)
+            Dropped(key, version);
+        Versions.Remove(key);
+        ByAge.Remove(AgeOf(key, versions.Place));
+    }
 
     private void DropOldest()
     {

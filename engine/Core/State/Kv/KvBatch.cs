@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
+using Praetor.Core.Chunks;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State.History;
@@ -59,7 +60,7 @@ internal sealed class KvBatch(StateBatch state)
     public void Copy(long index, byte[] prefix, KeyRange range)
     {
         byte[] first = [.. prefix, .. range.From];
-        List<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> gone = [];
+        ChunkedList<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> gone = [];
         foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in _entries.ScanFrom(prefix, first))
         {
             if (!KeyRange.IsBefore(pair.Key.Span[prefix.Length..], range.Until))
@@ -143,9 +144,10 @@ internal sealed class KvBatch(StateBatch state)
     /// <summary>Recursive delete (5.3). Writes one tombstone for the prefix. Changes nothing if no key has the prefix.</summary>
     public CommandResult DeleteTree(long index, byte[] prefix)
     {
-        List<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> below = [.. _entries.Scan(prefix)];
-        if (below.Count == 0)
+        if (!_entries.Scan(prefix).Any())
             return new CommandResult(index, CommandOutcome.Applied);
+        // The committed version stays as it is, so the scan needs no copy.
+        OrderedIndexScan<KvEntry> below = _entries.Commit().Scan(prefix);
         foreach ((ReadOnlyMemory<byte> key, _) in below)
         {
             if (ReplicaOf(key.Span) is { } replica)
@@ -206,10 +208,10 @@ internal sealed class KvBatch(StateBatch state)
     }
 
     /// <summary>Releases or deletes the keys of an ended session (7.3) and returns them.</summary>
-    public List<byte[]> LoseLocks(long index, string session, bool delete)
+    public ChunkedList<byte[]> LoseLocks(long index, string session, bool delete)
     {
         byte[] below = HeldKeys.Below(session);
-        List<byte[]> keys = [];
+        ChunkedList<byte[]> keys = [];
         foreach (KeyValuePair<ReadOnlyMemory<byte>, byte> held in Held.Scan(below))
             keys.Add(held.Key[below.Length..].ToArray());
         foreach (byte[] key in keys)

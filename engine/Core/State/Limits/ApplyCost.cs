@@ -47,8 +47,14 @@ public static class ApplyCost
     /// <summary>The check that an imported node gets when its peer is lost, and its name among the changes.</summary>
     private const int ImportedNodeBytes = 800;
 
+    /// <summary>A text of a command becomes a string of twice its bytes, and then a row, keys of indexes and a result.</summary>
+    private const int CopiesOfText = 16;
+
+    /// <summary>A shorter command takes less than the room that every heap keeps free.</summary>
+    private const int LongCommandBytes = 128 * 1024;
+
     /// <summary>Apply stops reading at the limit of a transaction.</summary>
-    internal const long MostReadBytes = (long)CopiesOfRead * UploadLimits.MaxTxnReadBytes;
+    private const long MostReadBytes = (long)CopiesOfRead * UploadLimits.MaxTxnReadBytes;
 
     /// <summary>The most that <see cref="Growth.WorkingBytes"/> can be for a frequent kind of command. Allocates nothing.</summary>
     public static long Most(CommandKind kind, CatalogTables catalog) => kind switch
@@ -56,6 +62,16 @@ public static class ApplyCost
         CommandKind.Txn or CommandKind.Fenced => MostReadBytes + OfRemoval(catalog, catalog.ServiceCount, catalog.CheckCount),
         CommandKind.CatalogRegister or CommandKind.CatalogRegisterLeased or CommandKind.CatalogDeregister =>
             OfRemoval(catalog, catalog.ServiceCount, catalog.CheckCount),
+        _ => 0,
+    };
+
+    /// <summary>What apply makes of a long command that it decodes into records; 0 for a short one, and for values.</summary>
+    public static long OfDecoding(CommandKind kind, int lengthBytes) => lengthBytes < LongCommandBytes ? 0 : kind switch
+    {
+        CommandKind.CatalogRegister or CommandKind.CatalogRegisterLeased or CommandKind.SessionCreate or CommandKind.QuerySet
+            or CommandKind.ConfigEntrySet or CommandKind.IntentionSet or CommandKind.PeeringSet or CommandKind.AclTokenSet
+            or CommandKind.AclPolicySet or CommandKind.AclRoleSet or CommandKind.AuthMethodSet or CommandKind.BindingRuleSet =>
+            (long)CopiesOfText * lengthBytes,
         _ => 0,
     };
 
@@ -79,6 +95,15 @@ public static class ApplyCost
         return bytes;
     }
 
+    /// <summary>The results of the reads in a transaction.</summary>
+    public static long OfReads(StateRoot root, IReadOnlyList<TxnOp> ops)
+    {
+        long bytes = 0;
+        for (int i = 0; i < ops.Count && bytes < MostReadBytes; i++)
+            bytes += OfRead(root, ops[i]);
+        return Math.Min(bytes, MostReadBytes);
+    }
+
     /// <summary>The removal of an auth method with its tokens and binding rules.</summary>
     internal static long OfAuthMethod(AclTables acl, string name)
     {
@@ -97,7 +122,7 @@ public static class ApplyCost
     }
 
     /// <summary>The result of an operation in a transaction.</summary>
-    internal static long OfRead(StateRoot root, TxnOp op) => op.Verb switch
+    private static long OfRead(StateRoot root, TxnOp op) => op.Verb switch
     {
         TxnVerb.KvGet or TxnVerb.KvGetOrEmpty when root.Kv.TryGet(op.Key, out KvEntry? entry) => OfKey(op.Key.Length, entry),
         TxnVerb.KvGetTree => OfTree(root.Kv, op.Key),

@@ -44,6 +44,7 @@ public sealed class Growth
     {
         (_root, _limits) = (root, limits);
         Examine(command, uploadBytes, isOfClient: false);
+        Works(ApplyCost.OfDecoding(CommandTable.KindOf(command), command.Length), "so long a write; send less at once");
     }
 
     /// <summary>The first limit that the command would exceed. Optional.</summary>
@@ -297,10 +298,8 @@ public sealed class Growth
 
     private void Transaction(RunTxn txn)
     {
-        long readBytes = 0;
         foreach (TxnOp op in txn.Ops)
         {
-            readBytes += ApplyCost.OfRead(_root, op);
             if (op.Verb == TxnVerb.KvLock)
                 Acquire(op.Key);
             if (op.Verb is TxnVerb.KvSet or TxnVerb.KvCas or TxnVerb.KvLock)
@@ -319,7 +318,7 @@ public sealed class Growth
                 RemoveNode(op.Node!.Name);
         }
 
-        Works(Math.Min(readBytes, ApplyCost.MostReadBytes), "all that this transaction reads; read less in one that writes");
+        Works(ApplyCost.OfReads(_root, txn.Ops), "all that this transaction reads; read less in one that writes");
     }
 
     private void RemoveNode(string name) =>

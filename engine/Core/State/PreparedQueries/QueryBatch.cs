@@ -21,11 +21,11 @@ internal sealed class QueryBatch(QueryTable table, ChangeSet changes)
         _byId.TryGet(QueryTable.KeyOf(given.Id), out StoredQuery? existing);
         if (mustExist && existing is null)
             return new CommandResult(index, CommandOutcome.Refused, $"Cannot modify non-existent prepared query: '{given.Id}'");
-        if (Refusal(given, existing, sessions, out QueryTemplate? template) is { } refusal)
+        if (Refusal(given, existing, sessions) is { } refusal)
             return new CommandResult(index, CommandOutcome.Refused, refusal);
         if (existing is not null)
             Take(existing.Query);
-        Put(new StoredQuery(given with { CreateIndex = existing?.Query.CreateIndex ?? index, ModifyIndex = index }, template));
+        Put(new StoredQuery(given with { CreateIndex = existing?.Query.CreateIndex ?? index, ModifyIndex = index }, TemplateOf(given)));
         Changed(index);
         return new CommandResult(index, CommandOutcome.Applied);
     }
@@ -53,17 +53,17 @@ internal sealed class QueryBatch(QueryTable table, ChangeSet changes)
     /// <exception cref="InvalidDataException">A template does not compile, so it cannot have been stored.</exception>
     public void Restore(PreparedQuery query)
     {
-        QueryTemplate? template = null;
-        if (query.IsTemplate && !QueryTemplate.TryCompile(query, out template, out string? refusal))
+        if (query.IsTemplate && QueryTemplate.RefusalOf(query) is { } refusal)
             throw new InvalidDataException($"prepared query {query.Id}: {refusal}");
-        Put(new StoredQuery(query, template));
+        Put(new StoredQuery(query, TemplateOf(query)));
     }
 
     public void RestoreIndex(long index) => _index = index;
 
-    private string? Refusal(PreparedQuery given, StoredQuery? existing, SessionBatch sessions, out QueryTemplate? template)
+    private static QueryTemplate? TemplateOf(PreparedQuery query) => query.IsTemplate ? new(query) : null;
+
+    private string? Refusal(PreparedQuery given, StoredQuery? existing, SessionBatch sessions)
     {
-        template = null;
         bool isNamed = given.Name.Length > 0;
         if ((isNamed || given.IsTemplate) && _byName.TryGet(QueryTable.KeyOf(given.Name), out StoredQuery? named) && named.Query.Id != existing?.Query.Id)
             return isNamed ? $"name '{given.Name}' aliases an existing query name" : "a query template with an empty name already exists";
@@ -71,7 +71,7 @@ internal sealed class QueryBatch(QueryTable table, ChangeSet changes)
             return $"name '{given.Name}' aliases an existing query ID";
         if (given.Session.Length > 0 && sessions.Find(given.Session) is null)
             return $"invalid session {GoQuote.Quote(given.Session)}";
-        return given.IsTemplate && !QueryTemplate.TryCompile(given, out template, out string? bad) ? $"failed compiling template: {bad}" : null;
+        return given.IsTemplate && QueryTemplate.RefusalOf(given) is { } bad ? $"failed compiling template: {bad}" : null;
     }
 
     private void Put(StoredQuery stored)

@@ -4,7 +4,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.State.PreparedQueries;
 
-/// <summary>A stored query, with its compiled template if it is one.</summary>
+/// <summary>A stored query, with its template if it is one.</summary>
 internal sealed record StoredQuery(PreparedQuery Query, QueryTemplate? Template);
 
 /// <summary>The prepared queries of one root. Ids and names ignore case. Immutable.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 using Praetor.Core.Filtering;
 
@@ -25,43 +24,32 @@ internal sealed class NameVariables(string full, string prefix, GroupCollection?
     public string? Match(int group) => groups is not null && group >= 0 && group < groups.Count ? groups[group].Value : "";
 }
 
-/// <summary>A compiled template (http-core 9.2). Immutable.</summary>
-internal sealed class QueryTemplate
+/// <summary>A template (http-core 9.2). It keeps nothing compiled, because the state holds it. Thread-safe.</summary>
+/// <param name="query">It has passed <see cref="RefusalOf"/>.</param>
+internal sealed class QueryTemplate(PreparedQuery query)
 {
     private const string NamePrefixMatch = "name_prefix_match";
 
-    private readonly PreparedQuery _query;
-    private readonly Regex? _regex;
-
-    private QueryTemplate(PreparedQuery query)
-    {
-        _query = query;
-        if (query.TemplateType != NamePrefixMatch)
-            throw new InterpolationException($"Bad Template.Type '{query.TemplateType}'");
-        if (query.TemplateRegexp.Length > 0
-            && !GoRegex.TryCompile(query.TemplateRegexp, out _regex, out string? error, allowsScripts: false))
-            throw new InterpolationException($"Bad Regexp: {error}");
-    }
+    private readonly CachedRegex? _regex = query.TemplateRegexp.Length > 0 ? new(query.TemplateRegexp) : null;
 
     /// <summary>
-    /// Compiles a template and renders it once to find errors. The regular expression is not executed. Every server compiles templates
-    /// while it applies the log, where nothing may take long, and no error depends on a match.
+    /// Compiles a template and renders it once; returns its first error, or null. The regular expression is not executed. Every server does
+    /// this while it applies the log, where nothing may take long, and no error depends on a match.
     /// </summary>
-    public static bool TryCompile(PreparedQuery query, [NotNullWhen(true)] out QueryTemplate? template, [NotNullWhen(false)] out string? refusal)
+    public static string? RefusalOf(PreparedQuery query)
     {
-        refusal = null;
-        template = null;
+        if (query.TemplateType != NamePrefixMatch)
+            return $"Bad Template.Type '{query.TemplateType}'";
+        if (query.TemplateRegexp.Length > 0 && !GoRegex.TryCompile(query.TemplateRegexp, out _, out string? error, allowsScripts: false))
+            return $"Bad Regexp: {error}";
         try
         {
-            var compiled = new QueryTemplate(query);
-            compiled.Render(query.Name, null);
-            template = compiled;
-            return true;
+            new QueryTemplate(query).Render(query.Name, null);
+            return null;
         }
         catch (InterpolationException bad)
         {
-            refusal = bad.Message;
-            return false;
+            return bad.Message;
         }
     }
 
@@ -70,11 +58,11 @@ internal sealed class QueryTemplate
 
     private PreparedQuery Render(string name, Match? match)
     {
-        var variables = new NameVariables(name, _query.Name, match is { Success: true } ? match.Groups : null);
+        var variables = new NameVariables(name, query.Name, match is { Success: true } ? match.Groups : null);
         string Text(string text, string field) => Rendered(text, field, variables);
-        QueriedService service = _query.Service;
+        QueriedService service = query.Service;
         string[]? tags = Rendered(service.Tags, "Service.Tags", variables);
-        return _query with
+        return query with
         {
             Service = service with
             {
@@ -84,7 +72,7 @@ internal sealed class QueryTemplate
                     new FailoverTarget(Text(target.Peer, $"Service.Failover.Targets[{i}].Peer"), Text(target.Datacenter, $"Service.Failover.Targets[{i}].Datacenter")))],
                 IgnoreCheckIds = Rendered(service.IgnoreCheckIds, "Service.IgnoreCheckIDs", variables),
                 Near = Text(service.Near, "Service.Near"),
-                Tags = _query.RemoveEmptyTags && tags is not null ? Array.FindAll(tags, static tag => tag.Length > 0) : tags,
+                Tags = query.RemoveEmptyTags && tags is not null ? Array.FindAll(tags, static tag => tag.Length > 0) : tags,
                 NodeMeta = Rendered(service.NodeMeta, "Service.NodeMeta", variables),
                 ServiceMeta = Rendered(service.ServiceMeta, "Service.ServiceMeta", variables),
                 Peer = Text(service.Peer, "Service.Peer"),

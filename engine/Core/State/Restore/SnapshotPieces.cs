@@ -18,7 +18,7 @@ public sealed class SnapshotPieces : IDisposable
     private readonly Stream _state;
     private readonly int _pieceBytes;
     private readonly ArrayBufferWriter<byte> _piece = new();
-    private byte[] _record = ArrayPool<byte>.Shared.Rent(64 * 1024);
+    private byte[] _record = SpareArrays.Rent(64 * 1024);
     private bool _ended;
 
     /// <summary>Reads the header.</summary>
@@ -96,7 +96,7 @@ public sealed class SnapshotPieces : IDisposable
         byte[] record = _record;
         _record = [];
         if (record.Length > 0)
-            ArrayPool<byte>.Shared.Return(record);
+            SpareArrays.Return(record);
     }
 
     /// <summary>Discards all records.</summary>

@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Core.State.Deduplication;
 
 namespace Praetor.Core.State.Txn;
 
@@ -36,13 +37,16 @@ public readonly ref struct RunTxn(IReadOnlyList<TxnOp> ops) : IClientCommand<Run
     {
         StateRoot before = state.Commit(index);
         StateBatch trial = state.Try(before);
-        TxnOutcome outcome = new TxnRun(trial, index).Run(ops, Encoded);
+        var run = new TxnRun(trial, index);
+        TxnOutcome outcome = run.Run(ops, Encoded);
         bool hasSucceeded = outcome.Errors.Count == 0;
         if (hasSucceeded)
             state.Changes.Take(trial.Changes);
         else
             trial.Undo();
         state.Continue(hasSucceeded ? trial.Commit(index) : before);
+        if (hasSucceeded && run.LeastResultBytes > ForwardedBatch.MaxKeptPayload)
+            return new CommandResult(index, CommandOutcome.Applied) { LongOutcome = outcome };
         return new CommandResult(index, hasSucceeded ? CommandOutcome.Applied : CommandOutcome.NotApplied, Payload: outcome.Encode());
     }
 }

@@ -49,6 +49,9 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
         return output.WrittenSpan.ToArray();
     }
 
+    /// <summary>Returns the outcome in the result of a transaction.</summary>
+    public static TxnOutcome Of(CommandResult result) => result.LongOutcome ?? Decode(result.Payload);
+
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">The bytes are malformed.</exception>
     public static TxnOutcome Decode(ReadOnlySpan<byte> bytes)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Praetor.Core.Chunks;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Catalog;
@@ -22,14 +23,20 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     /// <summary>What a result costs beside its key and value.</summary>
     private const int ResultBytes = 64;
 
-    /// <summary>Catalog results are encoded to count their bytes. Up to the second size, that encoding serves the outcome, too.</summary>
-    private const int FirstEncodedBytes = 512, MaxEncodedBytes = 64 * 1024;
+    /// <summary>Each of the other fields of an encoded result takes at least a byte.</summary>
+    private const int LeastKeyResultBytes = 8;
 
-    private readonly List<TxnResult> _results = [];
+    /// <summary>Catalog results are encoded to count their bytes. Up to the second size, that encoding serves the outcome, too.</summary>
+    private const int FirstEncodedBytes = 512, MaxEncodedBytes = 32 * 1024;
+
+    private readonly ChunkedList<TxnResult> _results = [];
     private readonly List<(int, string)> _errors = [];
     private ArrayBufferWriter<byte>? _encoded;
     private int _encodedCount;
     private long _readBytes;
+
+    /// <summary>The results are at least so long when they are encoded.</summary>
+    public long LeastResultBytes { get; private set; }
 
     /// <summary>Entries below this level were applied without the limit, and a replay must get the same result.</summary>
     private bool HasReadTooMuch => _readBytes > UploadLimits.MaxTxnReadBytes && batch.Root.FeatureLevel >= FeatureLevel.LargeValues;
@@ -108,7 +115,12 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
                 return null;
             case TxnVerb.KvGetTree:
                 foreach ((ReadOnlyMemory<byte> key, KvEntry below) in batch.Kv.Scan(op.Key))
+                {
+                    if (HasReadTooMuch)
+                        break;
                     _results.Add(new TxnResult(key.ToArray(), below, ValueOf(below, key.Length)));
+                }
+
                 return null;
             case TxnVerb.KvCheckNotExists:
                 return entry is not null ? $"key {Quoted(op)} exists" : null;
@@ -215,6 +227,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         int before = _encoded.WrittenCount;
         TxnOutcome.Write(new FieldWriter(_encoded), result);
         _readBytes += _encoded.WrittenCount - before;
+        LeastResultBytes += _encoded.WrittenCount - before;
         _encodedCount++;
         _results.Add(result);
     }
@@ -222,6 +235,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     private byte[]? ValueOf(KvEntry entry, int keyLength)
     {
         _readBytes += ResultBytes + keyLength + entry.ValueLength;
+        LeastResultBytes += LeastKeyResultBytes + keyLength + entry.ValueLength;
         if (entry.Version == 0 || HasReadTooMuch)
             return null;
         var copy = default(Copy);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Kv;
 
@@ -100,11 +99,11 @@ public readonly ref struct CommitUpload(string id, long length, ReadOnlySpan<byt
 
     private static CommandResult ApplyWhole(long index, StateBatch state, Upload upload)
     {
-        byte[] command = ArrayPool<byte>.Shared.Rent(upload.Length);
+        byte[] command = SpareArrays.Rent(upload.Length);
         new RecordParts(state.Heap, upload.Version, upload.Length).CopyTo(new MemoryStream(command));
         upload.Drop(state);
         CommandResult result = ApplyChecked(index, command.AsSpan(0, upload.Length), state, TakesWhole);
-        ArrayPool<byte>.Shared.Return(command);
+        SpareArrays.Return(command);
         return result;
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Store;
 using static Praetor.Runtime.Agent.Sync.ParallelRequests;
@@ -42,15 +43,22 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts, SyncRefusa
             checks.RemoveAll(check => !waits && (check.InSync || check.IsUndecided || TokenOf(check) != TokenOf(service)));
             handled.UnionWith(checks.Select(static check => check.Record.CheckId));
             return waits ? Task.CompletedTask : PushServiceAsync(node, nodeInSync, service, checks, refused, cancellation);
-        }).ConfigureAwait(false);
+        }, service => BytesOf(node, service.Record, local.ChecksOfService(service.Record.Id))).ConfigureAwait(false);
 
         await ForEachAsync(local.UnsyncedChecks.Where(check => !check.IsUndecided && local.IsShown(check)
             && !handled.Contains(check.Record.CheckId)),
-            check => PushCheckAsync(node, nodeInSync, check, refused, cancellation)).ConfigureAwait(false);
+            check => PushCheckAsync(node, nodeInSync, check, refused, cancellation), check => BytesOf(node, null, [check]))
+            .ConfigureAwait(false);
         await _demotion.RunAsync(node, refused.Services, refused.Checks, cancellation).ConfigureAwait(false);
         // Not before the demotion: the update of a TTL waits only for a check that is out of sync.
         refused.Checks.ForEach(state.CheckPushed);
         return nodeInSync;
+    }
+
+    private static int BytesOf(NodeRecord node, ServiceRecord? service, IEnumerable<LocalCheck> checks)
+    {
+        var request = new RegisterRequest { Node = node, Service = service, Checks = [.. checks.Select(static check => check.Record)] };
+        return FieldWriter.ToBytes(request.Write).Length;
     }
 
     private string TokenOf(LocalService service) => parts.Tokens.OfRegistration(service.Token, service.Source);

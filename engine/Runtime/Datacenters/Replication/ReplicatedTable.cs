@@ -30,8 +30,8 @@ internal delegate IEnumerable<string> ChangedKeys(StateRoot later);
 /// <summary>A table that the primary datacenter owns, and that all others copy (datacenters 4.1). The same code reads it on both sides. Immutable.</summary>
 public abstract class ReplicatedTable
 {
-    /// <summary>Commands in flight at once.</summary>
-    private const int Together = 1024;
+    /// <summary>Commands under way for one table. Three tables and the ends of sessions together stay below 512.</summary>
+    private const int Together = 96;
 
     /// <summary>Policies of access control.</summary>
     public static ReplicatedTable Policies { get; } = new PolicyTable();

@@ -13,9 +13,6 @@ namespace Praetor.Runtime.Mesh.Local;
 /// </summary>
 public sealed class LeafCertificates : IAsyncDisposable
 {
-    /// <summary>Maximum number of certificates. The least recently read one makes room.</summary>
-    public const int MaxLeaves = 16384;
-
     /// <summary>Certificates that are requested at the same time.</summary>
     private const int MaxRequests = 16;
 
@@ -121,7 +118,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             ObjectDisposedException.ThrowIf(_duties.Stopping.IsCancellationRequested, this);
             if (!_leaves.TryGetValue(service, out ManagedLeaf? leaf))
             {
-                if (_leaves.Count >= MaxLeaves)
+                if (_leaves.Count >= HostShape.Current.CachedLeaves)
                     MakeRoom();
                 _leaves[service] = leaf = new ManagedLeaf(service, Gauges, RenewalOf);
                 if (_signingKeyId is not null)

@@ -2,6 +2,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Txn;
+using Praetor.Core.Chunks;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
@@ -175,8 +176,8 @@ public sealed class LargeValueTests
     public void Readers_keep_only_a_few_replaced_values_and_only_while_they_read()
     {
         var values = new HeldValues();
-        List<long> toFree = [.. Enumerable.Range(1, HeldValues.MaxReplaced + 1).Select(static version => (long)version)];
-        List<IDisposable> readers = toFree.ConvertAll(values.Hold);
+        ChunkedList<long> toFree = [.. Enumerable.Range(1, HeldValues.MaxReplaced + 1).Select(static version => (long)version)];
+        List<IDisposable> readers = [.. toFree.Select(values.Hold)];
         values.Filter(toFree);
         Assert.Equal([1], toFree);
 

@@ -45,7 +45,7 @@ public sealed class LeaseStateTests
         foreach (Action renew in new Action[] { () => Put("key"), () => Register(Node("host")), () => Register(s_web) })
         {
             renew();
-            Assert.Equal(0, _state.Changes.KvKeys.Count + _state.Changes.Names.Count + _state.Changes.Tables.Count);
+            Assert.Equal(0, _state.Changes.KvKeys.Count + _state.Changes.NameCount + _state.Changes.Tables.Count);
         }
 
         Assert.Same(before.Catalog, _state.Catalog);

@@ -67,7 +67,7 @@ public sealed class LargeCommandTests
     private int MostReadsBetweenChanges(Action command)
     {
         List<int> changesAtRead = [];
-        _heap.OnRead = () => changesAtRead.Add(_state.Changes.Names.Count);
+        _heap.OnRead = () => changesAtRead.Add(_state.Changes.NameCount);
         command();
         return changesAtRead.CountBy(static changes => changes).Max(static reads => reads.Value);
     }

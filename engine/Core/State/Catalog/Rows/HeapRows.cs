@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Caching;
+using Praetor.Core.Chunks;
 using Praetor.Core.Codec;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
@@ -62,8 +63,8 @@ internal sealed class HeapRows(RowStore store) : CatalogRows
 /// <summary>Writes rows to the heap at once. Dropped ones count only from the commit on, because a transaction may fail.</summary>
 internal sealed class HeapRowBatch(HeapRows rows) : RowBatch
 {
-    private readonly List<long> _added = [];
-    private readonly List<long> _dropped = [];
+    private readonly ChunkedList<long> _added = [];
+    private readonly ChunkedList<long> _dropped = [];
 
     // A command asks for its node, service and check several times.
     private (long Version, object? Record) _node, _service, _check;
@@ -98,7 +99,11 @@ internal sealed class HeapRowBatch(HeapRows rows) : RowBatch
         return rows;
     }
 
-    public override void Undo() => _added.ForEach(Store.Free);
+    public override void Undo()
+    {
+        foreach (long version in _added)
+            Store.Free(version);
+    }
 
     private object Remember(long version, object record)
     {

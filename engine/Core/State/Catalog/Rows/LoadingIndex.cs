@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Praetor.Core.Codec;
 using Praetor.Core.Mvcc;
 
@@ -54,45 +53,83 @@ internal sealed class LoadingVersions(KeyOf keyOf) : LoadingIndex(keyOf)
 
     public override void Finish()
     {
-        (List<byte[]> keys, List<long> versions) = ([], []);
         foreach ((ReadOnlyMemory<byte> first, Run run) in (_runs ?? new()).InOrder())
         {
-            bool isSorted = true;
-            for (var from = new FieldReader(run.Entries.WrittenSpan); !from.AtEnd; versions.Add(from.Int()))
-            {
-                keys.Add([.. first.Span, .. from.Bytes()]);
-                isSorted &= keys is not [.., var before, var last] || Compare(before, last) < 0;
-            }
-
-            if (!isSorted)
-                CollectionsMarshal.AsSpan(keys).Sort(CollectionsMarshal.AsSpan(versions), Compare);
-            for (int i = 0; i < keys.Count; i++)
-            {
-                if (!_sorted.TryAdd(keys[i], versions[i]))
-                    throw new InvalidDataException("the snapshot has a service or check twice");
-            }
-
-            keys.Clear();
-            versions.Clear();
+            if (run.IsSorted)
+                run.ForEach(first.Span, AddInOrder);
+            else
+                SortAndAdd(first.Span, run);
         }
 
         (Index, _runs) = (_sorted.Finish(), null);
     }
 
-    private static int Compare(byte[] one, byte[] other) => one.AsSpan().SequenceCompareTo(other);
+    private static InvalidDataException Twice() => new("the snapshot has a service or check twice");
+
+    private void AddInOrder(ReadOnlySpan<byte> key, long version)
+    {
+        if (!_sorted.TryAdd(key, version))
+            throw Twice();
+    }
+
+    private void SortAndAdd(ReadOnlySpan<byte> first, Run run)
+    {
+        OrderedIndexBatch<long> sorted = OrderedIndex<long>.Empty.Begin();
+        run.ForEach(first, (key, version) => sorted.Set(key, sorted.TryGet(key, out _) ? throw Twice() : version));
+        foreach ((ReadOnlyMemory<byte> key, long version) in sorted.Scan([]))
+            AddInOrder(key.Span, version);
+    }
 
     private void AddToRun(ReadOnlySpan<byte> key, long version)
     {
         ReadOnlySpan<byte> first = CatalogKey.FirstOf(key);
-        var to = new FieldWriter(_runs![first].Entries);
-        to.Bytes(key[first.Length..]);
-        to.Int(version);
+        _runs![first].Add(key[first.Length..], version);
     }
 
+    /// <summary>The rest of each key, and its version id.</summary>
     private sealed class Run
     {
-        /// <summary>The rest of each key, and its version id. Most addresses have one instance.</summary>
-        public ArrayBufferWriter<byte> Entries { get; } = new(64);
+        /// <summary>A buffer that doubles once more is still no large object.</summary>
+        private const int ChunkBytes = 16 * 1024;
+
+        // Most addresses have one instance.
+        private ArrayBufferWriter<byte> _newest = new(64);
+        private List<ArrayBufferWriter<byte>>? _older;
+        private int _lastAt;
+
+        public bool IsSorted { get; private set; } = true;
+
+        public void Add(ReadOnlySpan<byte> rest, long version)
+        {
+            if (_newest.WrittenCount > 0)
+                IsSorted &= new FieldReader(_newest.WrittenSpan[_lastAt..]).Bytes().SequenceCompareTo(rest) < 0;
+            if (_newest.WrittenCount >= ChunkBytes)
+            {
+                (_older ??= []).Add(_newest);
+                _newest = new();
+            }
+
+            _lastAt = _newest.WrittenCount;
+            var to = new FieldWriter(_newest);
+            to.Bytes(rest);
+            to.Int(version);
+        }
+
+        public void ForEach(ReadOnlySpan<byte> first, Action<ReadOnlySpan<byte>, long> take)
+        {
+            for (int i = 0; i < _older?.Count; i++)
+                Read(_older[i], first, take);
+            Read(_newest, first, take);
+        }
+
+        private static void Read(ArrayBufferWriter<byte> entries, ReadOnlySpan<byte> first, Action<ReadOnlySpan<byte>, long> take)
+        {
+            for (var from = new FieldReader(entries.WrittenSpan); !from.AtEnd;)
+            {
+                byte[] key = [.. first, .. from.Bytes()];
+                take(key, from.Int());
+            }
+        }
     }
 }
 

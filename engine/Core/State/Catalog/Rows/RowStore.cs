@@ -1,5 +1,6 @@
 using System.Buffers;
 using Praetor.Core.Caching;
+using Praetor.Core.Chunks;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 
@@ -50,14 +51,13 @@ internal sealed class RowStore : IRowGarbage
 
     // The bytes of rows that are tested again and again. To find one in the heap costs more than the test.
     private readonly DecodedRows _unpacked;
-    private readonly Stack<int> _freeSlots = new();
+    private readonly ChunkedList<int> _freeSlots = [];
     private readonly List<Epoch> _epochs = [];
-    private readonly Queue<long> _unreachable = new();
+    private readonly ChunkedList<long> _unreachable = [];
     private ArrayBufferWriter<byte> _row = new(), _packed = new();
 
     // By slot: the length of the row with its names.
-    private volatile int[] _lengths = [];
-    private int _slots;
+    private readonly ChunkedList<int> _lengths = [];
     private long _bytes;
     private long _waitingBytes;
     private long _waitingAtCollection;
@@ -75,7 +75,7 @@ internal sealed class RowStore : IRowGarbage
     public SharedNames Names { get; } = new();
 
     /// <summary>Number of rows in the heap, with the dropped ones that wait for their readers.</summary>
-    public int Count => _slots - _freeSlots.Count;
+    public int Count => _lengths.Count - _freeSlots.Count;
 
     public bool IsMuch => _waitingBytes >= GarbageBytes || _unreachable.Count > 0;
 
@@ -127,14 +127,12 @@ internal sealed class RowStore : IRowGarbage
     /// <summary>Returns the version id for a row that is about to be put.</summary>
     public long NextVersion()
     {
-        int slot = _freeSlots.TryPop(out int free) ? free : _slots++;
-        if (slot >> SlotBits != 0)
-            throw new InsufficientMemoryException("the catalog has too many rows");
-        if (slot == _lengths.Length)
+        if (!_freeSlots.TryPop(out int slot))
         {
-            int[] longer = _lengths;
-            Array.Resize(ref longer, slot + (slot / 2) + 16);
-            _lengths = longer;
+            slot = _lengths.Count;
+            if (slot >> SlotBits != 0)
+                throw new InsufficientMemoryException("the catalog has too many rows");
+            _lengths.Add(0);
         }
 
         return (_epochs[^1].Number << SlotBits) | (uint)slot;
@@ -164,11 +162,11 @@ internal sealed class RowStore : IRowGarbage
 
         _heap.Free(SlotOf(version));
         _bytes -= LengthOf(version);
-        _freeSlots.Push(SlotOf(version));
+        _freeSlots.Add(SlotOf(version));
     }
 
     /// <summary>Returns the rows for the catalog that follows one of the newest epoch, and lacks some of its rows.</summary>
-    public HeapRows Commit(HeapRows newest, List<long> dropped)
+    public HeapRows Commit(HeapRows newest, ChunkedList<long> dropped)
     {
         Epoch epoch = _epochs[^1];
         if (!epoch.Rows.TryGetTarget(out HeapRows? rows) || rows != newest)
@@ -287,12 +285,12 @@ internal sealed class RowStore : IRowGarbage
                 }
 
                 _waitingBytes -= LengthOf(version);
-                _unreachable.Enqueue(version);
+                _unreachable.Add(version);
             }
         }
 
         _epochs.RemoveRange(held, _epochs.Count - held);
-        while (mostFreed-- > 0 && _unreachable.TryDequeue(out long version))
+        while (mostFreed-- > 0 && _unreachable.TryPop(out long version))
             Free(version);
     }
 
@@ -305,7 +303,7 @@ internal sealed class RowStore : IRowGarbage
         public WeakReference<HeapRows> Rows => rows;
 
         /// <summary>The rows that no later epoch has.</summary>
-        public List<long> Dropped { get; } = [];
+        public ChunkedList<long> Dropped { get; } = [];
 
         public long DroppedBytes { get; set; }
 

@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Praetor.Core.Chunks;
 using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Catalog.Rows;
@@ -17,13 +17,11 @@ internal sealed class SharedNames
     [ThreadStatic]
     private static byte[]? t_row;
 
-    private readonly Dictionary<byte[], (int Number, int Uses)>.AlternateLookup<ReadOnlySpan<byte>> _known =
-        new Dictionary<byte[], (int, int)>(BytesComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+    private readonly ChunkedMap<byte[], int> _numbers = new(BytesComparer.Instance);
+    private readonly ChunkedList<(byte[]? Bytes, int Uses)> _names = [];
+    private readonly ChunkedList<int> _freeNumbers = [];
 
-    private readonly Stack<int> _freeNumbers = new();
-    private volatile byte[]?[] _names = [];
-
-    public int Count => _known.Dictionary.Count;
+    public int Count => _numbers.Count;
 
     public void Pack(ReadOnlySpan<byte> row, FieldWriter to)
     {
@@ -59,7 +57,7 @@ internal sealed class SharedNames
         Span<byte> rest = Append(from.Bytes(), row);
         while (!from.AtEnd)
         {
-            rest = Append(_names[from.UInt()], rest);
+            rest = Append(_names[(int)from.UInt()].Bytes, rest);
             rest = Append(from.Bytes(), rest);
         }
 
@@ -73,11 +71,12 @@ internal sealed class SharedNames
         for (from.Bytes(); !from.AtEnd; from.Bytes())
         {
             int number = (int)from.UInt();
-            if (--CollectionsMarshal.GetValueRefOrNullRef(_known, _names[number]).Uses > 0)
+            ref (byte[]? Bytes, int Uses) name = ref _names[number];
+            if (--name.Uses > 0)
                 continue;
-            _known.Remove(_names[number]);
-            _names[number] = null;
-            _freeNumbers.Push(number);
+            _numbers.Remove(name.Bytes!, out _);
+            name.Bytes = null;
+            _freeNumbers.Add(number);
         }
     }
 
@@ -99,15 +98,18 @@ internal sealed class SharedNames
 
     private int NumberOf(ReadOnlySpan<byte> name)
     {
-        ref (int Number, int Uses) known = ref CollectionsMarshal.GetValueRefOrAddDefault(_known, name, out _);
-        if (known.Uses++ > 0)
-            return known.Number;
-        known.Number = _freeNumbers.TryPop(out int free) ? free : Count - 1;
-        byte[]?[] names = _names;
-        if (known.Number == names.Length)
-            Array.Resize(ref names, (2 * names.Length) + 16);
-        _known.TryGetValue(name, out names[known.Number], out _);
-        _names = names;
-        return known.Number;
+        if (!_numbers.TryGetByOther(name, out int number))
+        {
+            if (!_freeNumbers.TryPop(out number))
+            {
+                number = _names.Count;
+                _names.Add(default);
+            }
+
+            _numbers.GetOrAdd(_names[number].Bytes = name.ToArray()) = number;
+        }
+
+        _names[number].Uses++;
+        return number;
     }
 }

@@ -1,0 +1,244 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Codec;
+using Praetor.Core.State;
+using Praetor.Core.State.Uploads;
+using Praetor.Runtime.Admission;
+using Praetor.Transport.Sockets;
+
+namespace Praetor.Api.Http;
+
+/// <summary>Reads the body of a request, within the budget for requests under way.</summary>
+public sealed partial class ApiRequest
+{
+    /// <summary>A head up to this length needs no claim.</summary>
+    internal const int SmallHeadBytes = 16 * 1024;
+
+    /// <summary>So does a command that a small head and body can make.</summary>
+    private const int SmallCommandBytes = 2 * SmallHeadBytes;
+
+    /// <summary>The rest of a head is kept as bytes and as characters, and again when it is decoded.</summary>
+    private const int CopiesOfHead = 6;
+
+    /// <summary>What is decoded from a body is built again when its command is applied.</summary>
+    private const int CopiesOfDecoded = 2;
+
+    private byte[]? _readBody;
+    private PooledBuffer? _heldBody;
+    private RequestBudget.Claim? _bodyClaim;
+    private RequestBudget.Claim? _headClaim;
+
+    /// <summary>The request body, for a handler that passes it on in pieces. Nothing is read ahead beyond one buffer.</summary>
+    public PipeReader BodyReader => _exchange.Body;
+
+    /// <summary>The body after it was read, to pass the request on; empty before. Valid until the request ends.</summary>
+    internal ReadOnlyMemory<byte> AlreadyRead => _heldBody?.Memory ?? _readBody;
+
+    /// <summary>The announced length of a body that needs no claim; otherwise 0.</summary>
+    internal int SmallBodyLength => ContentLength is <= RequestBudget.SmallBodyBytes and long length ? (int)length : 0;
+
+    /// <summary>Reads the whole body for <see cref="AlreadyRead"/>, into pooled memory. False if it is longer than the limit.</summary>
+    internal async ValueTask<bool> HoldBodyAsync(int limitBytes)
+    {
+        const int LeastBytes = 256;
+        if (ContentLength > limitBytes || AlreadyRead.Length > limitBytes)
+            return false;
+        if (_readBody is not null || _heldBody is not null)
+            return true;
+        var body = new PooledBuffer(Math.Max(SmallBodyLength, LeastBytes));
+        if (await ReadBodyAsync(body, limitBytes).ConfigureAwait(false))
+            _heldBody = body;
+        else
+            body.Release();
+        return _heldBody is not null;
+    }
+
+    /// <summary>Reads the whole body; null if it is longer than the limit. Empty without a body. A second call returns the same bytes.</summary>
+    public async ValueTask<byte[]?> ReadBodyAsync(int limitBytes)
+    {
+        if (ContentLength > limitBytes || AlreadyRead.Length > limitBytes)
+            return null;
+        if ((_readBody ??= _heldBody?.Span.ToArray()) is not null)
+            return _readBody;
+        ReadResult read = await ReadAheadAsync(limitBytes, RequestBudget.CopiesOfDocument).ConfigureAwait(false);
+        _readBody = read.Buffer.Length <= limitBytes ? read.Buffer.ToArray() : null;
+        Bill.ReceivedBytes = read.Buffer.Length;
+        BodyReader.AdvanceTo(read.Buffer.End);
+        return _readBody;
+    }
+
+    /// <summary>Reads the whole body into a writer; false if it is longer than <paramref name="limitBytes"/>.</summary>
+    /// <param name="target">The writer.</param>
+    /// <param name="limitBytes">The limit.</param>
+    /// <param name="claimedBytes">The most of the body that is claimed. The writer must bound the rest.</param>
+    public async ValueTask<bool> ReadBodyAsync(IBufferWriter<byte> target, long limitBytes, long claimedBytes = long.MaxValue)
+    {
+        // A wait must come before any byte is consumed, because the request may begin again after it.
+        if (ContentLength is null)
+            await PeekLargeBodyAsync().ConfigureAwait(false);
+        if (ContentLength is > RequestBudget.SmallBodyBytes and long length && length <= claimedBytes)
+        {
+            await ClaimBodyAsync(RequestBudget.CopiesOfBody * length).ConfigureAwait(false);
+            // Growing step by step would copy it again and again.
+            _ = target.GetMemory((int)length);
+        }
+
+        using ArrivingBody? arriving = _bodyClaim is null ? null : new(BodyReader, _bodyClaim);
+        PipeReader reader = BodyReader;
+        for (long total = 0; ;)
+        {
+            ReadResult read = await (arriving?.ReadAsync(total) ?? reader.ReadAsync()).ConfigureAwait(false);
+            Bill.ReceivedBytes = total += read.Buffer.Length;
+            bool fits = total <= limitBytes;
+            try
+            {
+                _bodyClaim?.GrowTo(RequestBudget.CopiesOfBody * Math.Min(total, claimedBytes));
+                foreach (ReadOnlyMemory<byte> segment in fits ? read.Buffer : default)
+                    target.Write(segment.Span);
+            }
+            finally
+            {
+                // The budget or the writer may refuse the bytes. The connection must stay readable for the answer.
+                reader.AdvanceTo(read.Buffer.End);
+            }
+
+            if (!fits || read.IsCompleted)
+                return fits;
+        }
+    }
+
+    /// <summary>True if the body is longer than a small value. Waits for so much of a chunked body, and leaves it unread.</summary>
+    internal ValueTask<bool> HasLargeBodyAsync() =>
+        ContentLength is { } length ? new(length > UploadLimits.SmallValueBytes) : PeekLargeBodyAsync();
+
+    /// <summary>Returns the claim of a body that was read ahead, once it counts for the limits of large writes.</summary>
+    internal void ReleaseClaim()
+    {
+        _bodyClaim?.Dispose();
+        _bodyClaim = null;
+    }
+
+    /// <summary>Adds memory for its work to the claim of the request. It never waits.</summary>
+    /// <exception cref="RequestsFullException">Others have the room.</exception>
+    /// <exception cref="RequestTooLargeException">The heap does not have it.</exception>
+    internal void ClaimWork(long bytes)
+    {
+        _bodyClaim ??= Services.Budgets.Bodies.Take(0);
+        _bodyClaim.GrowTo(_bodyClaim.Bytes + bytes);
+    }
+
+    /// <summary>Claims what this thread allocates while it decodes a body that has a claim, until the result is disposed.</summary>
+    internal DecodingMeter MeterDecoding() => DecodingMeter.Begin(_bodyClaim is { } claim ? ChargeOf(claim, Bill.ReceivedBytes) : null);
+
+    /// <summary>Claims a long head until the request ends. Heads have a budget of their own, because a read may wait for minutes.</summary>
+    /// <exception cref="RequestsFullException">There is no room.</exception>
+    internal void ClaimHead()
+    {
+        if (_exchange.HeadBytes is > SmallHeadBytes and int bytes)
+            _headClaim ??= Services.Budgets.Heads.Take(CopiesOfHead * (long)(bytes - SmallHeadBytes));
+    }
+
+    private static Action<long> ChargeOf(RequestBudget.Claim claim, long bodyBytes) =>
+        bytes => claim.GrowTo((RequestBudget.CopiesOfBody * bodyBytes) + (CopiesOfDecoded * bytes));
+
+    /// <summary>A short request can make a long command, as the clone of a token does.</summary>
+    private CommandBuffer Claimed(CommandBuffer command)
+    {
+        if (command.Length > SmallCommandBytes && Bill.ReceivedBytes <= command.Length / 2)
+            ClaimWork(RequestBudget.CopiesOfDocument * (long)command.Length);
+        return command;
+    }
+
+    private async ValueTask<bool> PeekLargeBodyAsync()
+    {
+        ReadResult read = await ReadAheadAsync(UploadLimits.SmallValueBytes, RequestBudget.CopiesOfBody).ConfigureAwait(false);
+        bool isLarge = read.Buffer.Length > UploadLimits.SmallValueBytes;
+        BodyReader.AdvanceTo(read.Buffer.Start);
+        return isLarge;
+    }
+
+    /// <summary>Returns the whole body, or more than <paramref name="mostBytes"/> of it. The caller advances the reader.</summary>
+    private async ValueTask<ReadResult> ReadAheadAsync(int mostBytes, long copies)
+    {
+        if (ContentLength is > RequestBudget.SmallBodyBytes and long length)
+            await ClaimBodyAsync(copies * length).ConfigureAwait(false);
+        PipeReader reader = BodyReader;
+        while (_bodyClaim is null)
+        {
+            ReadResult read = await reader.ReadAsync().ConfigureAwait(false);
+            bool isSmall = read.Buffer.Length <= RequestBudget.SmallBodyBytes;
+            if (read.Buffer.Length > mostBytes || (isSmall && read.IsCompleted))
+                return read;
+            // A body of unknown length claims as much as a small value may have, so that it seldom needs more later.
+            long bytes = read.IsCompleted ? read.Buffer.Length : Math.Min(mostBytes, UploadLimits.SmallValueBytes);
+            reader.AdvanceTo(read.Buffer.Start, isSmall ? read.Buffer.End : read.Buffer.Start);
+            if (!isSmall)
+                await ClaimBodyAsync(copies * bytes).ConfigureAwait(false);
+        }
+
+        using var arriving = new ArrivingBody(reader, _bodyClaim);
+        for (long arrived = 0; ;)
+        {
+            ReadResult read = await arriving.ReadAsync(arrived).ConfigureAwait(false);
+            if (read.IsCompleted || read.Buffer.Length > mostBytes)
+                return read;
+            arrived = read.Buffer.Length;
+            reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            _bodyClaim.GrowTo(copies * arrived);
+        }
+    }
+
+    /// <summary>Makes the first claim for a body. Only a request that has its connection to itself can wait unread.</summary>
+    private async ValueTask ClaimBodyAsync(long bytes)
+    {
+        if (_bodyClaim is not null)
+            return;
+        RequestBudget budget = Services.Budgets.Bodies;
+        if (!_exchange.MayWaitUnread)
+        {
+            _bodyClaim = budget.Take(bytes);
+            return;
+        }
+
+        ValueTask<RequestBudget.Claim> taking = budget.TakeAsync(bytes, () => Math.Min(ContentLength ?? long.MaxValue, ReceiveBufferBytes()));
+        bool waits = !taking.IsCompleted;
+        _bodyClaim = await taking.ConfigureAwait(false);
+        if (waits)
+            await ConfirmCallerAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The kernel enlarges the buffer only while the agent reads, so this bounds what arrives during a wait.</summary>
+    private long ReceiveBufferBytes()
+    {
+        try
+        {
+            return _exchange.OwnSocket?.ReceiveBufferSize ?? UploadLimits.SmallValueBytes;
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            return 0;
+        }
+    }
+
+    /// <summary>Sends a long response. The budget may end the request if its client does not read.</summary>
+    private async ValueTask WriteWatchedAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold hold, RequestBudget.Claim claim)
+    {
+        using ITimer abort = _exchange.AbortAfter(Timeout.InfiniteTimeSpan, Services.Time);
+        Socket? socket = _exchange.OwnSocket;
+        using IDisposable watch = claim.Watch(
+            () => SocketProgress.AcknowledgedBytes(socket) ?? 0, () => abort.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
+        await WriteLongAsync(body, hold).ConfigureAwait(false);
+    }
+
+    private void ReleaseBody()
+    {
+        _readBody = null;
+        _heldBody?.Release();
+        _heldBody = null;
+        ReleaseClaim();
+        _headClaim?.Dispose();
+        _headClaim = null;
+    }
+}

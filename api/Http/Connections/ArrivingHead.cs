@@ -1,0 +1,36 @@
+using Praetor.Runtime.Admission;
+using Praetor.Transport.Http1;
+using Praetor.Transport.Sockets;
+
+namespace Praetor.Api.Http.Connections;
+
+/// <summary>Counts the buffer of a long head while that arrives. The budget may end a connection on which it stalls.</summary>
+internal sealed class ArrivingHead(RequestBudget budget, AcceptedSocket socket) : IDisposable
+{
+    private RequestBudget.Claim? _claim;
+    private IDisposable? _watch;
+    private volatile int _bytes;
+
+    /// <summary>Notes what has arrived, before the buffer doubles.</summary>
+    /// <exception cref="BadMessageException">There is no room.</exception>
+    public void Count(int bytes)
+    {
+        _bytes = bytes;
+        try
+        {
+            _claim ??= budget.Take(0);
+            _watch ??= _claim.Watch(() => _bytes, socket.Abort);
+            _claim.GrowTo(2L * bytes);
+        }
+        catch (Exception full) when (full is RequestsFullException or RequestTooLargeException)
+        {
+            throw new BadMessageException(full.Message, 429);
+        }
+    }
+
+    public void Dispose()
+    {
+        _watch?.Dispose();
+        _claim?.Dispose();
+    }
+}
