@@ -14,16 +14,6 @@ internal static partial class YoungHeap
     /// <summary>2 MB, in hexadecimal.</summary>
     private const string Size = "200000";
 
-    /// <summary>
-    /// The size from which an object is large. Garbage takes a small heap to its limit, and the memory that a collection then frees serves
-    /// only small objects at first. So a large one can fail although there is room. In the sidecar of a pod, each change of its routes
-    /// would leave a large array, and those are collected late.
-    /// </summary>
-    private const string LargeVariable = "DOTNET_GCLOHThreshold";
-
-    /// <summary>A little above 1 MiB, the buffer of the longest whole list in such a heap. In hexadecimal.</summary>
-    private const string LargeSize = "104000";
-
     /// <summary>AT_BASE and AT_EXECFN of getauxval(3).</summary>
     private const nuint LoaderAddress = 7, StartedPath = 31;
 
@@ -41,7 +31,6 @@ internal static partial class YoungHeap
             return;
         }
 
-        _ = SetVariable(LargeVariable, LargeSize, overwrites: 0);
         string?[] arguments = [.. File.ReadAllText(CommandLine).Split('\0').SkipLast(1), null];
         if (SetVariable(Variable, Size, overwrites: 1) == 0)
             _ = Exec(AuxiliaryValue(StartedPath), arguments);

@@ -127,6 +127,7 @@ public sealed partial class ApiRequest
     {
         _bodyClaim ??= Services.Budgets.Bodies.Take(0);
         _bodyClaim.GrowTo(_bodyClaim.Bytes + bytes);
+        Services.Budgets.Memory?.PrepareFor(bytes);
     }
 
     /// <summary>Claims what this thread allocates while it decodes a body that has a claim, until the result is disposed.</summary>
@@ -196,25 +197,20 @@ public sealed partial class ApiRequest
         if (_bodyClaim is not null)
             return;
         RequestBudget budget = Services.Budgets.Bodies;
-        if (!_exchange.MayWaitUnread)
-        {
-            _bodyClaim = budget.Take(bytes);
-            return;
-        }
-
-        ValueTask<RequestBudget.Claim> taking = budget.TakeAsync(bytes, () => Math.Min(ContentLength ?? long.MaxValue, ReceiveBufferBytes()));
+        ValueTask<RequestBudget.Claim> taking = _exchange.MayWaitUnread ? budget.TakeAsync(bytes, UnreadBytes) : new(budget.Take(bytes));
         bool waits = !taking.IsCompleted;
         _bodyClaim = await taking.ConfigureAwait(false);
+        Services.Budgets.Memory?.PrepareFor(bytes);
         if (waits)
             await ConfirmCallerAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The kernel enlarges the buffer only while the agent reads, so this bounds what arrives during a wait.</summary>
-    private long ReceiveBufferBytes()
+    /// <summary>The kernel enlarges the receive buffer only while the agent reads, so this bounds what arrives during a wait.</summary>
+    private long UnreadBytes()
     {
         try
         {
-            return _exchange.OwnSocket?.ReceiveBufferSize ?? UploadLimits.SmallValueBytes;
+            return Math.Min(ContentLength ?? long.MaxValue, _exchange.OwnSocket?.ReceiveBufferSize ?? UploadLimits.SmallValueBytes);
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
         {

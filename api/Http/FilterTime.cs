@@ -15,9 +15,6 @@ namespace Praetor.Api.Http;
 internal sealed class FilterTime(TimeSpan longest)
 #pragma warning restore CA1001
 {
-    /// <summary>As many as a config entry may have.</summary>
-    private const int MaxRegexes = 200;
-
     /// <summary>Enough for nearly every filter.</summary>
     private static readonly TimeSpan s_quick = TimeSpan.FromMilliseconds(50);
 
@@ -38,7 +35,7 @@ internal sealed class FilterTime(TimeSpan longest)
     /// Creates regular expressions with the time limit of the answer. They throw <see cref="RegexMatchTimeoutException"/> when it has passed, and
     /// <see cref="OperationCanceledException"/> when the client disconnects.
     /// </summary>
-    public static RegexUse Regexes { get; } = new(s_quick, Bind) { MaxCount = MaxRegexes };
+    public static RegexUse Regexes { get; } = new(s_quick, Bind) { IsBounded = true };
 
     /// <summary>True if the maximum number of slow filters is running.</summary>
     public bool IsBusy => _turns.CurrentCount == 0;

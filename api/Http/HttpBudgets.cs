@@ -18,6 +18,9 @@ internal sealed class HttpBudgets(HttpOptions options, AgentMemory? memory = nul
     /// <summary>The buffers of one of the <see cref="LargeAnswers"/>.</summary>
     public const int PassedAnswerBytes = 256 * 1024;
 
+    /// <summary>The agent's memory. Optional.</summary>
+    public AgentMemory? Memory => memory;
+
     /// <summary>Limits the requests with a body.</summary>
     public RequestBudget Bodies { get; init; } = memory?.Bodies ?? Fixed(HostShape.Current.RequestBytes);
 

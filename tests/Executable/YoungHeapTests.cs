@@ -19,24 +19,4 @@ public sealed class YoungHeapTests
 
         async Task<string[]> ListAsync(string name) => (await File.ReadAllTextAsync($"/proc/{proxy.Id}/{name}")).Split('\0')[..^1];
     }
-
-    [Theory]
-    [InlineData(96, null, "104000")]
-    [InlineData(96, "20000", "20000")]
-    [InlineData(256, null, null)]
-    public async Task Buffers_of_answers_are_no_large_objects_in_a_small_heap_unless_the_operator_says_so(
-        int heapMiB, string? own, string? expected)
-    {
-        const string Variable = "DOTNET_GCLOHThreshold";
-        using var data = new TemporaryDirectory();
-        string address = Loopback.FreshAddress();
-        string[] flags = ["-server", "-bootstrap", $"-data-dir={data.Path}", $"-bind={address}", $"-client={address}"];
-        (string, string)[] settings = own is null ? [] : [(Variable, own)];
-        using var server = AgentProcess.LaunchAgent(address, flags, [("DOTNET_GCHeapHardLimit", $"{heapMiB << 20:X}"), .. settings]);
-
-        await server.WaitAsync(() => server.PutAsync("/v1/kv/started", ""), "accepted write");
-
-        string[] variables = (await File.ReadAllTextAsync($"/proc/{server.Id}/environ")).Split('\0');
-        Assert.Equal(expected, variables.Select(static one => one.Split('=')).SingleOrDefault(static one => one[0] == Variable)?[1]);
-    }
 }

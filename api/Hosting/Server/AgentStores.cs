@@ -27,7 +27,7 @@ internal static class AgentStores
                 : OpenFiles(directory, context, progress);
             context.Keep(stores.Heap);
             context.Keep(stores.Log);
-            return stores with { Rows = FasterRowHeap.SettingsFor(HostShape.Current.MemoryBytes, context.Memory.IsShort) };
+            return stores with { Rows = FasterRowHeap.SettingsFor(HostShape.Current.MemoryBytes, context.Memory) };
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -61,7 +61,7 @@ internal static class AgentStores
         try
         {
             // The log is locked, so no other process uses the directory, and the scratch file may be replaced.
-            RecordHeapOptions options = RecordHeapOptions.For(HostShape.Current.MemoryBytes) with { IsMemoryShort = context.Memory.IsShort };
+            RecordHeapOptions options = RecordHeapOptions.For(HostShape.Current.MemoryBytes) with { Memory = context.Memory };
             var alarm = new StateAlarm();
             var heap = FasterRecordHeap.Open(Path.Combine(directory, "heap"), options, logger, onStuck + alarm.Raise);
             var aside = new FileAsideStore(Path.Combine(directory, "comparison"));

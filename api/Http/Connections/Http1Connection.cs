@@ -105,6 +105,10 @@ internal sealed class Http1Connection(
         {
             await RefuseAsync(refused).ConfigureAwait(false);
         }
+        catch (OutOfMemoryException) when (_longHead is not null)
+        {
+            await RefuseAsync(new BadMessageException("the agent is low on memory for so long a request", 429)).ConfigureAwait(false);
+        }
         finally
         {
             EndLongHead();

@@ -73,8 +73,8 @@ public static class Filter
         int count = 0;
         Predicate<T> test = Combine<T>(parsed, match =>
         {
-            if (match.Operator is FilterOperator.Matches or FilterOperator.NotMatches && ++count > regexes.MaxCount)
-                first ??= $"a filter may have at most {regexes.MaxCount} regular expressions";
+            if (match.Operator is FilterOperator.Matches or FilterOperator.NotMatches && regexes.IsBounded && ++count > RegexUse.MaxCount)
+                first ??= $"a filter may have at most {RegexUse.MaxCount} regular expressions";
             match.Regexes = regexes;
             return first is null && schema.TryBind(match, 0, out Predicate<T>? bound, out first) ? bound : static _ => false;
         });
@@ -108,8 +108,11 @@ public static class Filter
 /// <param name="Bind">Creates the test for a compiled expression.</param>
 public sealed record RegexUse(TimeSpan MaxMatchTime, Func<CachedRegex, Predicate<string>> Bind)
 {
-    /// <summary>The most expressions in one filter. Each takes milliseconds to compile.</summary>
-    public int MaxCount { get; init; } = int.MaxValue;
+    /// <summary>The most expressions in a filter that a client sends. Each takes milliseconds to compile.</summary>
+    internal const int MaxCount = 200;
+
+    /// <summary>True if <see cref="MaxCount"/> applies. A filter that an earlier release has stored may have more.</summary>
+    public bool IsBounded { get; init; }
 
     /// <summary>Plain matching without additional limits.</summary>
     internal static readonly RegexUse Plain = new(GoRegex.MaxMatchTime, static regex => text => regex.IsMatch(text));

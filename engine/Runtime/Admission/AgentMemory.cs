@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Memory;
+using Praetor.Core.Ports;
 
 namespace Praetor.Runtime.Admission;
 
@@ -15,8 +16,12 @@ namespace Praetor.Runtime.Admission;
 /// <param name="percent">Returns limits.state.memory_percent, or 0 on a client agent.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Takes a line when readers are cut off.</param>
-public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int> percent, TimeProvider time, ILogger log)
+public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int> percent, TimeProvider time, ILogger log) : IProcessMemory
 {
+    /// <summary>Less work makes no array that the collector takes for a large object.</summary>
+    private const int LargeWorkBytes = 4 << 20;
+
+    private readonly Lock _releasing = new();
     private readonly Lock _gate = new();
     private readonly MemoryPressure _pressure = new();
     private volatile Task _collection = Task.CompletedTask;
@@ -63,6 +68,24 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
 
     /// <summary>True from the mark of shedding on, garbage included. A holder that cannot wait for a collection then stops growing.</summary>
     public bool IsShort() => heap.UsedBytes >= Marks.SheddingBytes;
+
+    /// <inheritdoc/>
+    public void ReleaseFreed() => heap.Tend(Upkeep.Compaction);
+
+    /// <summary>
+    /// Lets work that has room also get its large arrays. The collector keeps freed memory for small objects, and refuses a large one if
+    /// that memory has taken it to the limit.
+    /// </summary>
+    public void PrepareFor(long workBytes)
+    {
+        if (workBytes < LargeWorkBytes)
+            return;
+        lock (_releasing)
+        {
+            if (heap.CommittedBytes + workBytes > heap.LimitBytes)
+                ReleaseFreed();
+        }
+    }
 
     /// <summary>True if the agent may keep a further object of its own. It may wait for a collection.</summary>
     public ValueTask<bool> HasRoomAsync() => FitsAsync(MemoryClaim.Ordinary);

@@ -13,6 +13,9 @@ public interface IManagedHeap
     /// <summary>What it holds now, garbage included. Cheap.</summary>
     long UsedBytes { get; }
 
+    /// <summary>What counted towards the limit at the last collection, free memory included.</summary>
+    long CommittedBytes => 0;
+
     /// <summary>Collects garbage and returns what is left. Expensive.</summary>
     Task<long> CollectAsync();
 
@@ -35,6 +38,9 @@ public sealed class ProcessHeap : IManagedHeap
 
     /// <inheritdoc/>
     public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
+
+    /// <inheritdoc/>
+    public long CommittedBytes => GC.GetGCMemoryInfo().TotalCommittedBytes;
 
     /// <summary>Collects in the background, because the pause for a large heap would cause an election.</summary>
     public async Task<long> CollectAsync()

@@ -7,6 +7,7 @@ using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Limits;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -423,6 +424,10 @@ internal sealed class ApplyLoop : LoopThread
         long begun = Stopwatch.GetTimestamp();
         _appliedAt = begun;
         Action<CommandKind>? onCommand = Meters is { WantsApplied: true } ? _onCommand : null;
+        int longestBytes = 0;
+        for (int i = 0; i < most; i++)
+            longestBytes = Math.Max(longestBytes, _batch[i].Payload.Length);
+        _owner?.PrepareFor(ApplyCost.OfLongest(longestBytes));
         int count = _state.Apply(_batch.AsSpan(0, most), _results, _changes, onCommand, mayEndEarly: true);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
         long bytes = 0;

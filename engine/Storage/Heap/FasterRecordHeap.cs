@@ -18,8 +18,8 @@ namespace Praetor.Storage.Heap;
 /// <param name="IndexBytes">Size of the hash index, most of which stays untouched while there are few records. A power of two.</param>
 public sealed record RecordHeapOptions(long LeastMemoryBytes = 8L << 20, long MostMemoryBytes = 1L << 30, int PageBytes = 256 << 10, int IndexBytes = 4 << 20)
 {
-    /// <summary>Returns true while the process is short of memory. The records then get no further page.</summary>
-    public Func<bool> IsMemoryShort { get; init; } = static () => false;
+    /// <summary>The heap that has the pages. Optional.</summary>
+    public IProcessMemory? Memory { get; init; }
 
     /// <summary>Sizes for a process with this much available memory.</summary>
     public static RecordHeapOptions For(long availableBytes) => new(MostMemoryBytes: new HostShape(availableBytes).ValueMemoryBytes);
@@ -50,6 +50,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     private readonly SessionPool<Session> _sessions;
     private readonly RetryingDevice _device;
     private readonly FasterKV<long, SpanByte> _store;
+    private readonly IProcessMemory? _process;
     private readonly HeapMemory _memory;
     private readonly HeapCompaction _compaction;
     private readonly int _maxPieceBytes;
@@ -76,6 +77,7 @@ public sealed class FasterRecordHeap : IRecordHeap
             // Records never change in place, so the mutable part of the log can be small.
             MutableFraction = 0.1,
         }, NoCheckpoints.Settings, variableLengthStructSettings: lengths);
+        _process = options.Memory;
         _memory = new HeapMemory(_store, _device, options);
         _compaction = new HeapCompaction(_store, _device, _memory, options, NewSession);
         _sessions = new SessionPool<Session>(NewSession);
@@ -158,10 +160,10 @@ public sealed class FasterRecordHeap : IRecordHeap
 
         _device.CountWriterStep();
         Volatile.Write(ref _count, _sizes.Count);
-        _writer.Delete(version);
+        Delete(version);
         int pieces = _appended.TryRemove(version, out Appended? appended) ? appended.Pieces : PiecesOf(length);
         for (int piece = 0; piece < pieces; piece++)
-            _writer.Delete(PieceKey(version, piece));
+            Delete(PieceKey(version, piece));
         Volatile.Write(ref _liveBytes, _liveBytes - length);
         _liveLogBytes -= LogBytesOf(length);
         _memory.Fit(_liveLogBytes);
@@ -359,9 +361,12 @@ public sealed class FasterRecordHeap : IRecordHeap
         return piece;
     }
 
+    /// <summary>A tombstone may need a page, too.</summary>
+    private void Delete(long key) => PageRetry.Run(_process, (_writer, key), static delete => delete._writer.Delete(delete.key));
+
     private void Write(long key, byte kind, ReadOnlySpan<byte> bytes)
     {
-        HeapValue.Write(_writer, key, kind, bytes, isChecked: true);
+        HeapValue.Write(_writer, key, kind, bytes, isChecked: true, _process);
         _memory.Fit(_liveLogBytes);
     }
 

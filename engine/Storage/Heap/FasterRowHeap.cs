@@ -46,8 +46,8 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     private long _loggedBytes;
     private int _sinceStep;
 
-    /// <summary>Returns true while the process is short of memory. Optional.</summary>
-    public Func<bool>? IsMemoryShort { get; init; }
+    /// <summary>The heap that has the pages. Optional.</summary>
+    public IProcessMemory? Memory { get; init; }
 
     /// <summary>Total size of all rows.</summary>
     internal long LiveBytes { get; private set; }
@@ -56,8 +56,8 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     public long MemoryBytes => _plainBytes + (_log?.Store.Log.MemorySizeBytes ?? 0);
 
     /// <summary>Settings for a process with this much memory.</summary>
-    public static RowSettings SettingsFor(long availableBytes, Func<bool>? isMemoryShort = null) =>
-        new(() => new FasterRowHeap(availableBytes) { IsMemoryShort = isMemoryShort }, MemoryLedger.OfProcess.Reads, RunOnThreads);
+    public static RowSettings SettingsFor(long availableBytes, IProcessMemory? memory = null) =>
+        new(() => new FasterRowHeap(availableBytes) { Memory = memory }, MemoryLedger.OfProcess.Reads, RunOnThreads);
 
     /// <inheritdoc/>
     public void Put(int slot, ReadOnlySpan<byte> row)
@@ -72,13 +72,13 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
             return;
         }
 
-        (_log ??= new RowLog(new HostShape(availableBytes))).Append(slot, row);
+        (_log ??= new RowLog(new HostShape(availableBytes))).Append(slot, row, Memory);
         _log.NoteBoundary();
         _lengths[slot] = row.Length;
         _loggedBytes += row.Length + OverheadBytes;
         if ((_sinceStep += row.Length + OverheadBytes) < StepBytes)
             return;
-        int share = IsMemoryShort?.Invoke() == true ? ShortSlackShare : SlackShare;
+        int share = Memory?.IsShort() == true ? ShortSlackShare : SlackShare;
         Compact((share + 2) * Interlocked.Exchange(ref _sinceStep, 0), share);
     }
 
@@ -114,8 +114,10 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
             || log.TailAddress - log.BeginAddress <= _loggedBytes + (_loggedBytes / slackShare) + LeastSlackBytes)
             return false;
         long until = rows.BoundaryFrom(log.BeginAddress + bytes);
-        return until > log.BeginAddress && rows.Writer.Compact(until, CompactionType.Lookup, new Freed(this)) > 0;
+        return until > log.BeginAddress && PageRetry.Run(Memory, until, CompactUntil) > 0;
     }
+
+    private long CompactUntil(long address) => _log!.Writer.Compact(address, CompactionType.Lookup, new Freed(this));
 
     /// <summary>A freed row needs no tombstone: nothing reads it, and compaction asks here.</summary>
     private readonly struct Freed(FasterRowHeap heap) : ICompactionFunctions<long, SpanByte>
@@ -195,11 +197,11 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
 
         public Session Writer { get; }
 
-        public void Append(long slot, ReadOnlySpan<byte> row)
+        public void Append(long slot, ReadOnlySpan<byte> row, IProcessMemory? memory)
         {
             if (Store.Log.TailAddress - Store.Log.BeginAddress > _maxBytes)
                 throw new InsufficientMemoryException("the catalog is larger than the memory");
-            HeapValue.Write(Writer, slot, HeapValue.Inline, row, isChecked: false);
+            HeapValue.Write(Writer, slot, HeapValue.Inline, row, isChecked: false, memory);
         }
 
         /// <summary>Notes the tail as a place where compaction may stop, if it is a step beyond the last one.</summary>

@@ -72,7 +72,7 @@ internal sealed class HeapCompaction(
                 _due.Reset();
                 while (device.Failure is null && IsDue(Volatile.Read(ref _liveBytes)))
                 {
-                    session.Compact(EndOfStep(), CompactionType.Lookup, default(Verified));
+                    PageRetry.Run(options.Memory, EndOfStep(), end => session.Compact(end, CompactionType.Lookup, default(Verified)));
                     store.Log.Truncate();
                     memory.AwaitFile();
                     if (_stopping.Token.WaitHandle.WaitOne(s_breath))

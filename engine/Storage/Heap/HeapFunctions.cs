@@ -19,15 +19,19 @@ internal static class HeapValue
     private const int Content = 0x100, Checked = 0x200;
 
     /// <summary>Writes a value straight into FASTER's page. One that never goes to disk needs no checksum.</summary>
-    public static unsafe void Write(Session session, long key, byte kind, ReadOnlySpan<byte> content, bool isChecked)
+    public static unsafe void Write(
+        Session session, long key, byte kind, ReadOnlySpan<byte> content, bool isChecked, IProcessMemory? memory)
     {
         int input = kind | Content | (isChecked ? Checked : 0);
-        HeapOutput unused = default;
         fixed (byte* pinned = content)
         {
             // FASTER takes the record's size from this. The bytes before the content are never read.
             SpanByte sized = SpanByte.FromPointer(pinned - HeaderBytes, HeaderBytes + content.Length);
-            session.Upsert(ref key, ref input, ref sized, ref unused);
+            PageRetry.Run(memory, (session, key, input, sized), static write =>
+            {
+                HeapOutput unused = default;
+                return write.session.Upsert(ref write.key, ref write.input, ref write.sized, ref unused);
+            });
         }
     }
 

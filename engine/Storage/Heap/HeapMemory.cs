@@ -29,6 +29,8 @@ internal sealed class HeapMemory
         Set(PagesFor(0));
     }
 
+    private bool IsMemoryShort => _options.Memory?.IsShort() == true;
+
     private long PagesInMemory => (_store.Log.TailAddress / _options.PageBytes) - (_store.Log.HeadAddress / _options.PageBytes) + 1;
 
     /// <summary>
@@ -41,7 +43,7 @@ internal sealed class HeapMemory
         if (isNewPage)
         {
             _nextLookAddress = ((tail / _options.PageBytes) + 1) * _options.PageBytes;
-            _allowedPages = _options.IsMemoryShort() ? (int)Math.Min(Math.Max(PagesInMemory, LeastPages), _pages) : int.MaxValue;
+            _allowedPages = IsMemoryShort ? (int)Math.Min(Math.Max(PagesInMemory, LeastPages), _pages) : int.MaxValue;
         }
 
         int pages = Math.Min(PagesFor(liveBytes), _allowedPages);
@@ -56,7 +58,7 @@ internal sealed class HeapMemory
     /// </summary>
     public void AwaitFile()
     {
-        if (PagesInMemory > _pages && _options.IsMemoryShort())
+        if (PagesInMemory > _pages && IsMemoryShort)
             _device.AwaitWrites();
     }
 

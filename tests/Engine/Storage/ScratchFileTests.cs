@@ -1,10 +1,11 @@
+using Praetor.Core.Ports;
 using Praetor.Storage.Heap;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Storage;
 
 /// <summary>What the heap of values takes from its process: pages and file handles.</summary>
-public sealed class ScratchFileTests : IDisposable
+public sealed class ScratchFileTests : IProcessMemory, IDisposable
 {
     private const int PageBytes = 64 << 10;
     private const int RecordBytes = 20_000;
@@ -15,7 +16,7 @@ public sealed class ScratchFileTests : IDisposable
 
     public ScratchFileTests()
     {
-        var options = new RecordHeapOptions(1 << 20, MostMemoryBytes: 16 << 20, PageBytes) { IsMemoryShort = () => _isShort };
+        var options = new RecordHeapOptions(1 << 20, MostMemoryBytes: 16 << 20, PageBytes) { Memory = this };
         _heap = FasterRecordHeap.Open(Folder, options);
     }
 
@@ -26,6 +27,10 @@ public sealed class ScratchFileTests : IDisposable
         _heap.Dispose();
         _directory.Dispose();
     }
+
+    bool IProcessMemory.IsShort() => _isShort;
+
+    void IProcessMemory.ReleaseFreed() => Assert.Fail("no page was refused");
 
     [Fact]
     public async Task In_a_short_heap_further_values_go_to_the_file()

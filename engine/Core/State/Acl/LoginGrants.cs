@@ -57,7 +57,11 @@ public static class LoginGrants
             : new LoginOutcome(rule, Refusal: refusal));
 
     /// <summary>Returns why a selector is invalid for logins like the example, or null.</summary>
-    public static string? SelectorRefusal(string expression, LoginFields example) => Filter.TryCompile(expression, example.Schema, out _, out FilterRefusal? refusal) ? null : refusal.Detail;
+    public static string? SelectorRefusal(string expression, LoginFields example)
+    {
+        RegexUse regexes = RegexUse.Plain with { IsBounded = true };
+        return Filter.TryCompile(expression, example.Schema, out _, out FilterRefusal? refusal, regexes) ? null : refusal.Detail;
+    }
 
     /// <summary>True if the selector matches. One that is invalid or takes too long does not.</summary>
     public static bool Matches(string expression, LoginFields login)

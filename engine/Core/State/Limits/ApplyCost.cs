@@ -3,6 +3,7 @@ using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Peering;
+using Praetor.Core.State.Sessions;
 using Praetor.Core.State.Txn;
 using Praetor.Core.State.Uploads;
 
@@ -71,9 +72,12 @@ public static class ApplyCost
         CommandKind.CatalogRegister or CommandKind.CatalogRegisterLeased or CommandKind.SessionCreate or CommandKind.QuerySet
             or CommandKind.ConfigEntrySet or CommandKind.IntentionSet or CommandKind.PeeringSet or CommandKind.AclTokenSet
             or CommandKind.AclPolicySet or CommandKind.AclRoleSet or CommandKind.AuthMethodSet or CommandKind.BindingRuleSet =>
-            (long)CopiesOfText * lengthBytes,
+            OfLongest(lengthBytes),
         _ => 0,
     };
+
+    /// <summary>The same at most, whatever the kind is.</summary>
+    public static long OfLongest(int lengthBytes) => (long)CopiesOfText * lengthBytes;
 
     /// <summary>The end of all sessions. That cannot be refused, so admission keeps the room free.</summary>
     public static long OfLosingLocks(KvTable kv) =>
@@ -94,6 +98,9 @@ public static class ApplyCost
 
         return bytes;
     }
+
+    /// <summary>The end of the sessions of a node.</summary>
+    internal static long OfSessions(SessionTable sessions, string node) => (long)RowBytes * sessions.OfNode(node).Count();
 
     /// <summary>The results of the reads in a transaction.</summary>
     public static long OfReads(StateRoot root, IReadOnlyList<TxnOp> ops)

@@ -92,7 +92,7 @@ public sealed class Growth
         Math.Min(limits.Nodes - catalog.NodeCount, limits.Instances - catalog.ServiceCount),
         Math.Min(limits.Checks - catalog.CheckCount, limits.LeastOfInstance));
 
-    private static int SizeOf(NodeRecord node) => FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: false)).Length;
+    private static byte[] BytesOf(NodeRecord node) => FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: false));
 
     private static int SizeOf(ServiceRecord service) =>
         FieldWriter.ToBytes(to => CatalogCodec.Write(to, service with { Node = "" }, withIndexes: false)).Length;
@@ -321,8 +321,9 @@ public sealed class Growth
         Works(ApplyCost.OfReads(_root, txn.Ops), "all that this transaction reads; read less in one that writes");
     }
 
-    private void RemoveNode(string name) =>
-        Works(ApplyCost.OfRemoval(_root.Catalog, name), "removing so large a node at once; deregister some of its services first");
+    private void RemoveNode(string name) => Works(
+        ApplyCost.OfRemoval(_root.Catalog, name) + ApplyCost.OfSessions(_root.Sessions, name),
+        "removing so large a node at once; deregister some of its services first");
 
     private void Register(RegisterRequest request)
     {
@@ -344,8 +345,17 @@ public sealed class Growth
         if (stored is null)
             Add(StateLimit.Nodes, _root.Catalog.NodeCount);
         else
-            Resize(SizeOf(stored), SizeOf(node));
+            Change(stored, node);
         Holds(StateLimit.Meta, MetaOf(stored), MetaOf(node));
+    }
+
+    /// <summary>A changed node touches all its instances, as its removal does.</summary>
+    private void Change(NodeRecord stored, NodeRecord node)
+    {
+        byte[] before = BytesOf(stored), after = BytesOf(node);
+        Resize(before.Length, after.Length);
+        if (stored.Name == node.Name && !before.AsSpan().SequenceEqual(after))
+            Works(ApplyCost.OfRemoval(_root.Catalog, node.Name), "changing so large a node; deregister some of its services first");
     }
 
     private void Service(string node, ServiceRecord service)
