@@ -6,7 +6,6 @@ using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Admission;
-using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http;
 
@@ -15,9 +14,6 @@ public sealed partial class ApiRequest
 {
     /// <summary>A head up to this length needs no claim.</summary>
     internal const int SmallHeadBytes = 16 * 1024;
-
-    /// <summary>So does a command that a small head and body can make.</summary>
-    private const int SmallCommandBytes = 2 * SmallHeadBytes;
 
     /// <summary>The rest of a head is kept as bytes and as characters, and again when it is decoded.</summary>
     private const int CopiesOfHead = 6;
@@ -78,8 +74,9 @@ public sealed partial class ApiRequest
         // A wait must come before any byte is consumed, because the request may begin again after it.
         if (ContentLength is null)
             await PeekLargeBodyAsync().ConfigureAwait(false);
-        if (ContentLength is > RequestBudget.SmallBodyBytes and long length && length <= claimedBytes)
+        if (ContentLength is > RequestBudget.SmallBodyBytes and long length)
         {
+            length = Math.Min(length, claimedBytes);
             await ClaimBodyAsync(RequestBudget.CopiesOfBody * length).ConfigureAwait(false);
             // Growing step by step would copy it again and again.
             _ = target.GetMemory((int)length);
@@ -100,7 +97,7 @@ public sealed partial class ApiRequest
             }
             finally
             {
-                // The budget or the writer may refuse the bytes. The connection must stay readable for the answer.
+                // The budget or the writer may refuse the bytes. The connection must stay readable for the response.
                 reader.AdvanceTo(read.Buffer.End);
             }
 
@@ -137,8 +134,10 @@ public sealed partial class ApiRequest
     /// <exception cref="RequestsFullException">There is no room.</exception>
     internal void ClaimHead()
     {
-        if (_exchange.HeadBytes is > SmallHeadBytes and int bytes)
-            _headClaim ??= Services.Budgets.Heads.Take(CopiesOfHead * (long)(bytes - SmallHeadBytes));
+        if (_exchange.HeadBytes is not (> SmallHeadBytes and int bytes) || _headClaim is not null)
+            return;
+        _headClaim = Services.Budgets.Heads.Take(CopiesOfHead * (long)(bytes - SmallHeadBytes));
+        Services.Budgets.Memory?.PrepareFor(_headClaim.Bytes);
     }
 
     private static Action<long> ChargeOf(RequestBudget.Claim claim, long bodyBytes) =>
@@ -147,7 +146,7 @@ public sealed partial class ApiRequest
     /// <summary>A short request can make a long command, as the clone of a token does.</summary>
     private CommandBuffer Claimed(CommandBuffer command)
     {
-        if (command.Length > SmallCommandBytes && Bill.ReceivedBytes <= command.Length / 2)
+        if (command.Length > RequestBudget.SmallCommandBytes && Bill.ReceivedBytes <= command.Length / 2)
             ClaimWork(RequestBudget.CopiesOfDocument * (long)command.Length);
         return command;
     }
@@ -172,8 +171,9 @@ public sealed partial class ApiRequest
             bool isSmall = read.Buffer.Length <= RequestBudget.SmallBodyBytes;
             if (read.Buffer.Length > mostBytes || (isSmall && read.IsCompleted))
                 return read;
-            // A body of unknown length claims as much as a small value may have, so that it seldom needs more later.
-            long bytes = read.IsCompleted ? read.Buffer.Length : Math.Min(mostBytes, UploadLimits.SmallValueBytes);
+            // A request can wait only now, so one of unknown length claims as much as a small value may have.
+            bool isOpen = !read.IsCompleted && _exchange.MayWaitUnread;
+            long bytes = isOpen ? Math.Min(mostBytes, UploadLimits.SmallValueBytes) : read.Buffer.Length;
             reader.AdvanceTo(read.Buffer.Start, isSmall ? read.Buffer.End : read.Buffer.Start);
             if (!isSmall)
                 await ClaimBodyAsync(copies * bytes).ConfigureAwait(false);
@@ -183,9 +183,14 @@ public sealed partial class ApiRequest
         for (long arrived = 0; ;)
         {
             ReadResult read = await arriving.ReadAsync(arrived).ConfigureAwait(false);
-            if (read.IsCompleted || read.Buffer.Length > mostBytes)
-                return read;
             arrived = read.Buffer.Length;
+            if (read.IsCompleted || arrived > mostBytes)
+            {
+                _bodyClaim.ShrinkTo(copies * arrived);
+                Services.Budgets.Memory?.PrepareFor(copies * arrived);
+                return read;
+            }
+
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             _bodyClaim.GrowTo(copies * arrived);
         }
@@ -200,7 +205,8 @@ public sealed partial class ApiRequest
         ValueTask<RequestBudget.Claim> taking = _exchange.MayWaitUnread ? budget.TakeAsync(bytes, UnreadBytes) : new(budget.Take(bytes));
         bool waits = !taking.IsCompleted;
         _bodyClaim = await taking.ConfigureAwait(false);
-        Services.Budgets.Memory?.PrepareFor(bytes);
+        if (ContentLength is not null)
+            Services.Budgets.Memory?.PrepareFor(bytes);
         if (waits)
             await ConfirmCallerAsync().ConfigureAwait(false);
     }
@@ -216,16 +222,6 @@ public sealed partial class ApiRequest
         {
             return 0;
         }
-    }
-
-    /// <summary>Sends a long response. The budget may end the request if its client does not read.</summary>
-    private async ValueTask WriteWatchedAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold hold, RequestBudget.Claim claim)
-    {
-        using ITimer abort = _exchange.AbortAfter(Timeout.InfiniteTimeSpan, Services.Time);
-        Socket? socket = _exchange.OwnSocket;
-        using IDisposable watch = claim.Watch(
-            () => SocketProgress.AcknowledgedBytes(socket) ?? 0, () => abort.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
-        await WriteLongAsync(body, hold).ConfigureAwait(false);
     }
 
     private void ReleaseBody()

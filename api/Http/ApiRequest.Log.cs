@@ -14,6 +14,9 @@ public sealed partial class ApiRequest
 
     private const string JoinPath = "/v1/agent/join/";
 
+    /// <summary>A target or an error is cut after so many characters. A client chooses both, and they can have a million.</summary>
+    private const int MaxLoggedChars = 4096;
+
     private Route? _measured;
     private long _measuredSince;
 
@@ -32,17 +35,17 @@ public sealed partial class ApiRequest
                 return JoinPath + Hidden;
             string? path = PathWithoutSecret;
             if (PathLength == RawTarget.Length)
-                return path ?? RawTarget;
+                return Cut(path ?? RawTarget);
             // Users search for tokens by their secrets, too.
             bool isSearch = EncodedPath is "/v1/internal/ui/search";
-            IEnumerable<string> shown = RawTarget[(PathLength + 1)..].Split('&').Select(pair =>
+            IEnumerable<string> shown = Cut(RawTarget.AsSpan(PathLength + 1)).Split('&').Select(pair =>
             {
                 string name = pair.Split('=')[0];
                 // Clients may write any letter of the name as an escape, or split pairs by ';' (which is refused, and logged).
                 bool hasToken = Uri.UnescapeDataString(pair).Contains("token=", StringComparison.OrdinalIgnoreCase);
                 return hasToken || name == "header" || (isSearch && name == "q") ? $"{name}={Hidden}" : pair;
             });
-            return $"{path ?? EncodedPath}?{string.Join('&', shown)}";
+            return $"{Cut(path ?? EncodedPath)}?{string.Join('&', shown)}";
         }
     }
 
@@ -77,6 +80,7 @@ public sealed partial class ApiRequest
             return;
         if (AccessorPaths.IdIn(Path) is { } id)
             error = error.Replace($"\"{id}\"", $"\"{Hidden}\"", StringComparison.Ordinal);
+        error = Cut(error);
         if (status == 404)
             HttpLog.NotFound(Services.Log, Method, LoggedUrl, LoggedClient, error);
         else
@@ -87,7 +91,7 @@ public sealed partial class ApiRequest
     internal void LogDenial(string error, string reason)
     {
         if (!IsOfAgent)
-            HttpLog.RequestDenied(Services.Log, Method, LoggedUrl, LoggedClient, error, reason);
+            HttpLog.RequestDenied(Services.Log, Method, LoggedUrl, LoggedClient, Cut(error), Cut(reason));
     }
 
     /// <summary>Lets the request count in the metrics of a route, from now to its end.</summary>
@@ -97,6 +101,8 @@ public sealed partial class ApiRequest
         if (_measured is null && Services.Meters is { WantsRequests: true })
             (_measured, _measuredSince) = (route, Stopwatch.GetTimestamp());
     }
+
+    private static string Cut(ReadOnlySpan<char> text) => text.Length > MaxLoggedChars ? $"{text[..MaxLoggedChars]}..." : text.ToString();
 
     private void EndMeasuring()
     {

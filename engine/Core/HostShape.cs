@@ -38,7 +38,7 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Most memory for the bodies of requests under way, and for what is made of them.</summary>
     public long RequestBytes => memoryBytes / 8;
 
-    /// <summary>The same for long heads of requests.</summary>
+    /// <summary>The budget for long heads of requests.</summary>
     public long LongHeadBytes => memoryBytes / 16;
 
     /// <summary>Most bytes that a server holds of the calls of client agents, and again of servers. The longest call fits.</summary>

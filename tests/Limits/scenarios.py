@@ -67,11 +67,17 @@ def old_purge(options):
 
 
 def overwrites(options):
-    with Cluster(options, 384, servers=1) as cluster:
+    """The cache of values is a power of two, so it has its largest share in a heap just above one."""
+    for memory_mib in (688, 1024):
+        overwrite_values(options, memory_mib)
+
+
+def overwrite_values(options, memory_mib):
+    with Cluster(options, memory_mib, servers=1) as cluster:
         cluster.await_service("its start")
         server = cluster.servers[0]
         store_values(server, count=400)
-        fill(cluster, name_bytes=400)
+        fill(cluster, name_bytes=2000)
         with contextlib.closing(Connection(server)) as connection, contextlib.suppress(ConnectionError):
             for number in range(2000):
                 connection.call("PUT", f"kv/values/{number % 400:04}", os.urandom(VALUE_BYTES))
@@ -166,6 +172,7 @@ CASES = {case.__name__.replace("_", "-"): case for case in (purge, old_purge, ov
 def story(options):
     for name in options.cases:
         if name == "old-purge" and not options.previous:
+            say("scenario old-purge is left out, because it needs --previous")
             continue
         say(f"scenario {name}")
         guard(CASES[name], options)

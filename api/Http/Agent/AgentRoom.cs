@@ -137,10 +137,13 @@ public static class AgentRoom
     /// </summary>
     internal static async ValueTask<bool> RefuseIfFullAsync(ApiRequest request, AgentMemory? memory, bool replaces)
     {
-        if (memory is null || (replaces && request.AlreadyRead.Length <= RequestBudget.SmallBodyBytes)
-            || await memory.HasRoomAsync().ConfigureAwait(false))
+        // Its file is JSON, in which one byte can become six. A name stands there twice, and the buffer doubles.
+        const long CopiesOfStored = 32;
+        int bytes = request.AlreadyRead.Length;
+        if (memory is null || (replaces && bytes <= RequestBudget.SmallBodyBytes)
+            || await memory.HasRoomAsync(CopiesOfStored * bytes).ConfigureAwait(false))
             return false;
-        const string Reason = "the agent is low on memory; deregister services or checks, or give it more memory";
+        const string Reason = "the agent is low on memory; register less, deregister services or checks, or give it more memory";
         await request.RespondErrorAsync(500, Reason).ConfigureAwait(false);
         return true;
     }

@@ -20,7 +20,7 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
 
     public ClientTable Clients => clients;
 
-    /// <summary>True if the answer to a forwarded request is a refusal by another gate. Its headers must have been copied.</summary>
+    /// <summary>True if the answer to a forwarded request is a refusal by another gate or budget. Its headers must have been copied.</summary>
     public static bool IsRefusal(ApiRequest request, int status) => status == 429 && request.Answer.First(HeaderNames.RetryAfter) is not null;
 
     /// <summary>Delays such a refusal, if the other gate has left that to this agent.</summary>

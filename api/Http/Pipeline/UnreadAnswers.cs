@@ -283,6 +283,9 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
         /// <summary>Its place among the readers of the same memory; -1 after disposal.</summary>
         public int Position { get; set; }
 
+        /// <summary>The number of completed writes.</summary>
+        public long Writes => Interlocked.Read(ref _writes);
+
         /// <summary>Call it after each completed write.</summary>
         public void Wrote() => Interlocked.Increment(ref _writes);
 
@@ -306,7 +309,7 @@ internal sealed class UnreadAnswers(long limitBytes, long reserveBytes = 0)
         public bool CountSecond()
         {
             long? acknowledged = SocketProgress.AcknowledgedBytes(_socket);
-            long progress = Interlocked.Read(ref _writes) + (acknowledged ?? 0);
+            long progress = Writes + (acknowledged ?? 0);
             _idleSeconds = _isWriting && progress == _progress ? _idleSeconds + 1 : 0;
             _progress = progress;
             _writingSeconds += _isWriting ? 1 : 0;

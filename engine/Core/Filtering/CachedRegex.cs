@@ -77,8 +77,6 @@ public sealed class CachedRegex(string expression, TimeSpan? maxMatchTime = null
             long bytes = GC.GetAllocatedBytesForCurrentThread() - before;
             if (bytes > ResultBytes)
                 Cache.Count(compiled, bytes);
-            else if (!compiled.WasUsed)
-                compiled.WasUsed = true;
             // Otherwise another thread has spoiled the object during this match.
             if (!compiled.HasTimedOut)
                 return result;

@@ -13,9 +13,7 @@ public sealed class RegexCache
     private readonly ConcurrentDictionary<RegexKey, CompiledRegex> _compiled = new();
     private readonly MemoryAccount _account;
     private readonly Lock _gate = new();
-
-    // In the order in which they are considered for eviction.
-    private readonly Queue<CompiledRegex> _order = new();
+    private uint _evictions;
 
     /// <summary>Creates an empty cache.</summary>
     public RegexCache(MemoryLedger ledger, long maxBytes) =>
@@ -44,7 +42,6 @@ public sealed class RegexCache
             if (_compiled.TryGetValue(key, out CompiledRegex? other))
                 Evict(other);
             _compiled[key] = compiled;
-            _order.Enqueue(compiled);
         }
 
         Count(compiled, GC.GetAllocatedBytesForCurrentThread() - before);
@@ -59,7 +56,6 @@ public sealed class RegexCache
             if (compiled.Regex is null)
                 return;
             compiled.Bytes += bytes;
-            compiled.WasUsed = true;
             _account.Add(bytes);
             Trim(_account.RoomBytes);
         }
@@ -77,19 +73,13 @@ public sealed class RegexCache
         }
     }
 
-    /// <summary>One that was used since the last round gets a second chance.</summary>
+    /// <summary>Evicts at random. Filters and routes use their expressions in a cycle, in which the oldest is the next that is needed.</summary>
     private void Trim(long maxBytes)
     {
         lock (_gate)
         {
-            for (int chances = _order.Count; _account.Bytes > maxBytes && _order.TryDequeue(out CompiledRegex? oldest); chances--)
-            {
-                if (oldest is { WasUsed: true, Regex: not null } && chances > 0)
-                    _order.Enqueue(oldest);
-                else
-                    Evict(oldest);
-                oldest.WasUsed = false;
-            }
+            while (_account.Bytes > maxBytes && _compiled.Count is > 0 and int count)
+                Evict(_compiled.ElementAt((int)((uint)HashCode.Combine(_evictions++) % count)).Value);
         }
     }
 }
@@ -112,6 +102,4 @@ internal sealed class CompiledRegex(RegexKey key)
     public bool HasTimedOut { get => _hasTimedOut; set => _hasTimedOut = value; }
 
     public long Bytes { get; set; }
-
-    public bool WasUsed { get; set; }
 }

@@ -49,7 +49,7 @@ public sealed class ChangeSet
     /// <summary>Lower-case names in the catalog that changed, each with the kind of watches to wake.</summary>
     public IEnumerable<(WatchKind Kind, string Name)> Names => _names.Keys;
 
-    /// <summary>The number of those.</summary>
+    /// <summary>The number of <see cref="Names"/>.</summary>
     public int NameCount => _names.Count;
 
     /// <summary>Heap versions that the new root no longer uses.</summary>

@@ -18,7 +18,7 @@ namespace Praetor.Runtime.Admission;
 /// <param name="log">Takes a line when readers are cut off.</param>
 public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int> percent, TimeProvider time, ILogger log) : IProcessMemory
 {
-    /// <summary>Less work makes no array that the collector takes for a large object.</summary>
+    /// <summary>Less work makes no array above 2 MiB, which is the smallest large object in the executable.</summary>
     private const int LargeWorkBytes = 4 << 20;
 
     private readonly Lock _releasing = new();
@@ -87,8 +87,15 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         }
     }
 
-    /// <summary>True if the agent may keep a further object of its own. It may wait for a collection.</summary>
-    public ValueTask<bool> HasRoomAsync() => FitsAsync(MemoryClaim.Ordinary);
+    /// <summary>True if the agent may keep a further local object, and has the bytes to store it. It may wait for a collection.</summary>
+    public async ValueTask<bool> HasRoomAsync(long workBytes)
+    {
+        if (!await FitsAsync(MemoryClaim.Ordinary).ConfigureAwait(false)
+            || (workBytes > Marks.SmallBytes && !await FitsAsync(MemoryClaim.OfWork(workBytes)).ConfigureAwait(false)))
+            return false;
+        PrepareFor(workBytes);
+        return true;
+    }
 
     /// <summary>The heap that work may take. Above the mark of shedding, collections tell how much of it is garbage.</summary>
     private long FreeBytes()

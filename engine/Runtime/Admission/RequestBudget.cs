@@ -22,6 +22,9 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
     /// <summary>A body up to this length needs no claim, so renewals and locks never wait.</summary>
     public const int SmallBodyBytes = 4096;
 
+    /// <summary>A command up to this length needs no claim. A small body with its head makes no longer one, nor does a check's update.</summary>
+    public const int SmallCommandBytes = 32 * 1024;
+
     /// <summary>A body is copied into its command, its log entry and the log's frame, and buffers are rounded up.</summary>
     public const int CopiesOfBody = 4;
 
@@ -76,8 +79,8 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
         throw Refusal();
     }
 
-    /// <summary>The same for so many copies of a body that has arrived; null for a small one.</summary>
-    public Claim? TakeFor(int bodyBytes, int copies) => bodyBytes > SmallBodyBytes ? Take((long)copies * bodyBytes) : null;
+    /// <summary>Claims so many copies of a command from another agent, without a wait. Returns null for a small one.</summary>
+    public Claim? TakeFor(int commandBytes, int copies) => commandBytes > SmallCommandBytes ? Take((long)copies * commandBytes) : null;
 
     /// <summary>Claims bytes, and waits for them if it must.</summary>
     /// <param name="bytes">The bytes.</param>
@@ -180,12 +183,12 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
         throw Refusal();
     }
 
-    private void Return(Claim claim)
+    private void Shrink(Claim claim, long bytes)
     {
         lock (_gate)
         {
-            _heldBytes -= claim.Bytes;
-            claim.Bytes = 0;
+            _heldBytes -= claim.Bytes - bytes;
+            claim.Bytes = bytes;
             if (_overdrawn == claim)
                 _overdrawn = null;
             ServeWaiters();
@@ -235,13 +238,20 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
                 _budget.Grow(this, bytes);
         }
 
+        /// <summary>Makes it hold at most so many bytes.</summary>
+        public void ShrinkTo(long bytes)
+        {
+            if (bytes < Bytes)
+                _budget.Shrink(this, bytes);
+        }
+
         /// <summary>Notes that the request waits for its client, until the result is disposed.</summary>
         /// <param name="movedBytes">Returns a count that grows with the transfer. It is called under a lock.</param>
         /// <param name="end">Ends the request if it stalls. It can still be called just after the disposal.</param>
         public IDisposable Watch(Func<long> movedBytes, Action end) => _budget.Watch(movedBytes, end);
 
         /// <inheritdoc/>
-        public void Dispose() => _budget.Return(this);
+        public void Dispose() => _budget.Shrink(this, 0);
     }
 
     private sealed record Waiter(long Bytes, long UnreadBytes, long Since)

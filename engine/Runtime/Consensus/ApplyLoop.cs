@@ -424,10 +424,12 @@ internal sealed class ApplyLoop : LoopThread
         long begun = Stopwatch.GetTimestamp();
         _appliedAt = begun;
         Action<CommandKind>? onCommand = Meters is { WantsApplied: true } ? _onCommand : null;
-        int longestBytes = 0;
-        for (int i = 0; i < most; i++)
-            longestBytes = Math.Max(longestBytes, _batch[i].Payload.Length);
-        _owner?.PrepareFor(ApplyCost.OfLongest(longestBytes));
+        foreach (LogEntry entry in _batch.AsSpan(0, most))
+        {
+            if (entry.Kind == LogEntryKind.Command)
+                _owner?.PrepareFor(ApplyCost.OfLargeArrays(entry.Payload.Span, _state.Root));
+        }
+
         int count = _state.Apply(_batch.AsSpan(0, most), _results, _changes, onCommand, mayEndEarly: true);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
         long bytes = 0;

@@ -30,7 +30,7 @@ public sealed class FasterRowHeap(long availableBytes, long plainBytes = 256 << 
     /// <summary>The log may exceed its rows by this share. A step scans enough to keep that if all old rows live.</summary>
     private const int SlackShare = 4;
 
-    /// <summary>The same while memory is short. Changed rows claim none, so their garbage must not fill a full heap.</summary>
+    /// <summary>The share of slack while memory is short. Changed rows claim none, so their garbage must not fill the heap.</summary>
     private const int ShortSlackShare = 16;
 
     private const int LeastSlackBytes = 1 << 20;

@@ -117,7 +117,15 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
 
             if (pauses > 0)
                 Volatile.Write(ref _isReadFailing, 0);
-            read.Callback(0, bytes, context);
+            try
+            {
+                read.Callback(0, bytes, context);
+            }
+            catch (OutOfMemoryException exhausted)
+            {
+                // The reader, which may be apply, would wait forever.
+                Fail(new IOException("there is no memory to read the heap's scratch file", exhausted));
+            }
         }, read.Context);
 
     private async Task RepeatAsync(PendingRead read, int pauses)

@@ -72,12 +72,19 @@ public static class ApplyCost
         CommandKind.CatalogRegister or CommandKind.CatalogRegisterLeased or CommandKind.SessionCreate or CommandKind.QuerySet
             or CommandKind.ConfigEntrySet or CommandKind.IntentionSet or CommandKind.PeeringSet or CommandKind.AclTokenSet
             or CommandKind.AclPolicySet or CommandKind.AclRoleSet or CommandKind.AuthMethodSet or CommandKind.BindingRuleSet =>
-            OfLongest(lengthBytes),
+            (long)CopiesOfText * lengthBytes,
         _ => 0,
     };
 
-    /// <summary>The same at most, whatever the kind is.</summary>
-    public static long OfLongest(int lengthBytes) => (long)CopiesOfText * lengthBytes;
+    /// <summary>The memory of an entry that can make an array above 2 MiB; 0 for all others.</summary>
+    public static long OfLargeArrays(ReadOnlySpan<byte> command, StateRoot root)
+    {
+        if (command.Length > UploadLimits.SmallValueBytes * 2)
+            return (long)CopiesOfText * command.Length;
+        // Its array is rounded up, and what it decodes is a further copy.
+        bool endsUpload = root.Uploads.Length > 0 && CommandTable.KindOf(command) == CommandKind.UploadCommit;
+        return endsUpload ? 3L * root.Uploads.Max(static upload => upload.Length) : 0;
+    }
 
     /// <summary>The end of all sessions. That cannot be refused, so admission keeps the room free.</summary>
     public static long OfLosingLocks(KvTable kv) =>

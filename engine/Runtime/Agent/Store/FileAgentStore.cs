@@ -157,6 +157,8 @@ public sealed class FileAgentStore : IAgentStore
     {
         try
         {
+            if (change.Json?.Length > MaxFileBytes)
+                throw new IOException($"it is larger than {MaxFileBytes} bytes, so the next start would not read it");
             if (change.Json is not null)
                 DurableFile.Replace(path, change.Json, change.Durable);
             else if (change.Durable)
