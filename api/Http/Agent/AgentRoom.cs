@@ -3,7 +3,6 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
-using Praetor.Runtime.Admission;
 using Praetor.Runtime.Agent;
 
 namespace Praetor.Api.Http.Agent;
@@ -130,21 +129,4 @@ public static class AgentRoom
     internal static ValueTask AnswerAsync(ApiRequest request, AgentRefusal? refusal) => refusal is null
         ? request.RespondEmptyAsync()
         : request.RespondErrorAsync(refusal.Kind == AgentRefusalKind.NotFound ? 404 : 500, refusal.Text);
-
-    /// <summary>
-    /// Refuses a registration that a full agent has no memory for, and returns true. A short one that replaces another always passes, so
-    /// that a deploy does.
-    /// </summary>
-    internal static async ValueTask<bool> RefuseIfFullAsync(ApiRequest request, AgentMemory? memory, bool replaces)
-    {
-        // Its file is JSON, in which one byte can become six. A name stands there twice, and the buffer doubles.
-        const long CopiesOfStored = 32;
-        int bytes = request.AlreadyRead.Length;
-        if (memory is null || (replaces && bytes <= RequestBudget.SmallBodyBytes)
-            || await memory.HasRoomAsync(CopiesOfStored * bytes).ConfigureAwait(false))
-            return false;
-        const string Reason = "the agent is low on memory; register less, deregister services or checks, or give it more memory";
-        await request.RespondErrorAsync(500, Reason).ConfigureAwait(false);
-        return true;
-    }
 }

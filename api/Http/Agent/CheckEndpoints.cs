@@ -55,7 +55,8 @@ internal sealed class CheckEndpoints(LocalAgent agent, AgentMemory? memory)
 
         _rights.RequireRegistration(request, spec);
         string id = spec.CheckId.Length > 0 ? spec.CheckId : spec.Name;
-        if (await AgentRoom.RefuseIfFullAsync(request, memory, replaces: agent.Snapshot.Checks.ContainsKey(id)).ConfigureAwait(false))
+        bool replaces = agent.Snapshot.Checks.ContainsKey(id);
+        if (await RegistrationMemory.RefuseIfFullAsync(request, memory, replaces).ConfigureAwait(false))
             return;
         await AgentRoom.AnswerAsync(request, await agent.RegisterCheckAsync(spec, RequestToken.Of(request), request.Aborted).ConfigureAwait(false)).ConfigureAwait(false);
     }

@@ -91,7 +91,8 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh, AgentM
         }
 
         string id = definition.Service.Id.Length > 0 ? definition.Service.Id : definition.Service.Name;
-        if (await AgentRoom.RefuseIfFullAsync(request, memory, replaces: agent.Snapshot.Services.ContainsKey(id)).ConfigureAwait(false))
+        bool replaces = agent.Snapshot.Services.ContainsKey(id);
+        if (await RegistrationMemory.RefuseIfFullAsync(request, memory, replaces).ConfigureAwait(false))
             return;
         bool replaceExistingChecks = request.Query.TryGet("replace-existing-checks", out string? replace) && replace is "" or "true";
         AgentRefusal? answer = await agent.RegisterServiceAsync(definition, RequestToken.Of(request), replaceExistingChecks, request.Aborted).ConfigureAwait(false);

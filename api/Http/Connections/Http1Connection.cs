@@ -211,6 +211,10 @@ internal sealed class Http1Connection(
 
     private async Task RefuseAsync(BadMessageException refused)
     {
+        // Hundreds may linger at once.
+        if (_longHead is not null)
+            _input.Release();
+        EndLongHead();
         HttpLog.MalformedRequest(application.Services.Log, socket.Client?.ToString() ?? "", refused.Status, refused.Message);
         string title = $"{refused.Status} {StatusLines.Phrase(refused.Status)}", body = $"{title}: {refused.Message}";
         string head = $"HTTP/1.1 {title}\r\nContent-Type: {ContentTypes.Text}\r\nContent-Length: {body.Length}\r\nConnection: close\r\n";

@@ -87,15 +87,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         }
     }
 
-    /// <summary>True if the agent may keep a further local object, and has the bytes to store it. It may wait for a collection.</summary>
-    public async ValueTask<bool> HasRoomAsync(long workBytes)
-    {
-        if (!await FitsAsync(MemoryClaim.Ordinary).ConfigureAwait(false)
-            || (workBytes > Marks.SmallBytes && !await FitsAsync(MemoryClaim.OfWork(workBytes)).ConfigureAwait(false)))
-            return false;
-        PrepareFor(workBytes);
-        return true;
-    }
+    /// <summary>True if the agent may keep a further local service or check. It may wait for a collection.</summary>
+    public ValueTask<bool> HasRoomAsync() => FitsAsync(MemoryClaim.Ordinary);
 
     /// <summary>The heap that work may take. Above the mark of shedding, collections tell how much of it is garbage.</summary>
     private long FreeBytes()

@@ -95,7 +95,7 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
             if (!HasOldWaiter && FitsWaiter(bytes))
                 return new(Grant(bytes));
             var waiter = new Waiter(bytes, unreadBytes(), time.GetTimestamp());
-            if (_waiters.Count == 0 || _unreadBytes + waiter.UnreadBytes <= maxBytes)
+            if (_waiters.Count == 0 || _unreadBytes + waiter.UnreadBytes <= CapacityBytes)
             {
                 _unreadBytes += waiter.UnreadBytes;
                 return new(WaitAsync(_waiters.AddLast(waiter)));

@@ -3,6 +3,9 @@ namespace Praetor.Runtime.Agent.Checks;
 /// <summary>The rules that a check's definition must obey (http-agent 2.11). Pure.</summary>
 public static class CheckRules
 {
+    /// <summary>Each run copies its target many times, and no server takes a longer one.</summary>
+    private const int MaxTargetChars = 64 * 1024;
+
     /// <summary>Shorter intervals are raised to this.</summary>
     public static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
 
@@ -26,6 +29,8 @@ public static class CheckRules
             return "MaxOutputMaxSize must be positive";
         if (spec.FailuresBeforeWarning > spec.FailuresBeforeCritical)
             return "FailuresBeforeWarning can't be higher than FailuresBeforeCritical";
+        if (((string[])[spec.Http, spec.Tcp, spec.Udp, spec.Grpc, spec.H2Ping]).Any(static target => target.Length > MaxTargetChars))
+            return $"the URL or address of a check must have at most {MaxTargetChars} characters";
         return null;
     }
 
