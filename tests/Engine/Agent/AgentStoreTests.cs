@@ -32,6 +32,18 @@ public sealed class AgentStoreTests
     }
 
     [Fact]
+    public async Task A_document_that_the_next_start_would_not_read_is_refused()
+    {
+        using var directory = new TemporaryDirectory();
+        await using IAgentStore store = Open(onDisk: true, directory);
+
+        store.Put(AgentFileKind.Check, "c", new byte[FileAgentStore.MaxFileBytes + 1]);
+
+        await Assert.ThrowsAsync<IOException>(async () => await store.FlushAsync());
+        Assert.Empty(store.Load(AgentFileKind.Check));
+    }
+
+    [Fact]
     public void Settings_of_a_proxy_may_be_nested_deeply()
     {
         string deep = $"{{\"a\":{new string('[', 900)}{new string(']', 900)}}}";

@@ -45,6 +45,25 @@ public sealed class RequestBudgetTests
     }
 
     [Fact]
+    public void The_update_of_a_check_needs_no_room()
+    {
+        using RequestBudget.Claim all = _budget.Take(Budget);
+
+        Assert.Null(_budget.TakeFor(commandBytes: 8000, RequestBudget.CopiesOfDocument));
+    }
+
+    [Fact]
+    public async Task A_claim_that_shrinks_lets_a_waiter_in()
+    {
+        using RequestBudget.Claim first = await Wait(50_000);
+        Task<RequestBudget.Claim> second = Wait(50_000);
+
+        first.ShrinkTo(5000);
+
+        Assert.Equal(50_000, (await second).Bytes);
+    }
+
+    [Fact]
     public async Task Nobody_passes_an_old_waiter()
     {
         using RequestBudget.Claim first = await Wait(30_000);

@@ -28,6 +28,18 @@ public sealed class RequestLogTests
     }
 
     [Fact]
+    public async Task A_long_target_is_cut()
+    {
+        using var log = new LogLines();
+        await using TestServer server = await StartAsync(log);
+
+        await server.GetAsync("/v1/kv/a?dc=" + new string('d', 30_000));
+
+        await UntilLoggedAsync(log, "Request finished");
+        Assert.All(log.All, static line => Assert.InRange(line.Length, 0, 9000));
+    }
+
+    [Fact]
     public async Task Nothing_is_logged_of_good_requests_above_debug()
     {
         using var log = new LogLines(LogLevel.Information);

@@ -11,6 +11,8 @@ public class CheckRulesTests
     {
         { "Interval and TTL cannot both be specified", new() { Interval = s_second, Ttl = s_second } },
         { "Interval and TTL cannot both be specified", new() { Http = "http://x", Interval = s_second, Ttl = s_second } },
+        { "the URL or address of a check must have at most 65536 characters", new() { Http = new('x', 65_537), Interval = s_second } },
+        { null, new() { Tcp = new('x', 65_536), Interval = s_second } },
         { NeedsInterval, new() { Args = ["true"] } },
         { NeedsInterval, new() { Http = "http://x" } },
         { NeedsInterval, new() { Tcp = "x:1" } },
