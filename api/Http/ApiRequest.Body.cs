@@ -86,7 +86,9 @@ public sealed partial class ApiRequest
         PipeReader reader = BodyReader;
         for (long total = 0; ;)
         {
-            ReadResult read = await (arriving?.ReadAsync(total) ?? reader.ReadAsync()).ConfigureAwait(false);
+            ReadResult read = arriving is null
+                ? await reader.ReadAsync().ConfigureAwait(false)
+                : await arriving.ReadAsync(total).ConfigureAwait(false);
             Bill.ReceivedBytes = total += read.Buffer.Length;
             bool fits = total <= limitBytes;
             try

@@ -355,7 +355,10 @@ public sealed partial class ApiRequest
             if (body.Length > MaxLoopBytes && EventLoop.Current is not null)
                 await Task.Yield();
             StartResponse();
-            await (_bodyClaim is null ? WriteLongAsync(body, hold) : WriteWatchedAsync(body, hold, _bodyClaim)).ConfigureAwait(false);
+            if (_bodyClaim is null)
+                await WriteLongAsync(body, hold).ConfigureAwait(false);
+            else
+                await WriteWatchedAsync(body, hold, _bodyClaim).ConfigureAwait(false);
         }
     }
 
