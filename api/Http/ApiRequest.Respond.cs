@@ -11,9 +11,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
 using Praetor.Runtime;
-using Praetor.Runtime.Admission;
 using Praetor.Runtime.Server;
-using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http;
 
@@ -355,10 +353,8 @@ public sealed partial class ApiRequest
             if (body.Length > MaxLoopBytes && EventLoop.Current is not null)
                 await Task.Yield();
             StartResponse();
-            if (_bodyClaim is null)
+            using (Claims.WatchResponse(hold))
                 await WriteLongAsync(body, hold).ConfigureAwait(false);
-            else
-                await WriteWatchedAsync(body, hold, _bodyClaim).ConfigureAwait(false);
         }
     }
 
@@ -430,17 +426,6 @@ public sealed partial class ApiRequest
             BodyWriter.Advance(count);
             bytes = bytes[count..];
         }
-    }
-
-    /// <summary>Sends a long response. The budget may end the request if its client does not read.</summary>
-    private async ValueTask WriteWatchedAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold hold, RequestBudget.Claim claim)
-    {
-        using ITimer abort = _exchange.AbortAfter(Timeout.InfiniteTimeSpan, Services.Time);
-        Socket? socket = OwnSocket;
-        using IDisposable watch = claim.Watch(
-            () => (hold.Writes * PieceBytes) + (SocketProgress.AcknowledgedBytes(socket) ?? 0),
-            () => abort.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
-        await WriteLongAsync(body, hold).ConfigureAwait(false);
     }
 
     /// <summary>Writes as fast as the client reads, in long pieces if <see cref="OutputBudget"/> allows it.</summary>

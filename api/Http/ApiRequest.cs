@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using Praetor.Api.Http.Fairness;
@@ -32,7 +33,24 @@ public sealed partial class ApiRequest
     private IReadState? _state;
 
     /// <summary>Creates the object. <see cref="Begin"/> follows.</summary>
-    internal ApiRequest(ApiServices services) => Services = services;
+    internal ApiRequest(ApiServices services)
+    {
+        Services = services;
+        Body = new ApiBody(this);
+        Claims = new RequestClaims(this);
+    }
+
+    /// <summary>Reads the whole body.</summary>
+    public ApiBody Body { get; }
+
+    /// <summary>The request body, for a handler that passes it on in pieces. Nothing is read ahead beyond one buffer.</summary>
+    public PipeReader BodyReader => _exchange.Body;
+
+    /// <summary>The memory that the request holds.</summary>
+    internal RequestClaims Claims { get; }
+
+    /// <summary>Its transport.</summary>
+    internal IExchange Exchange => _exchange;
 
     /// <summary>Services for endpoints.</summary>
     public ApiServices Services { get; internal set; }
@@ -168,7 +186,7 @@ public sealed partial class ApiRequest
         Authorizer rights = Caller.Authorizer;
         if (!ReferenceEquals(rights, Authorizer.Everything))
             Caller.RefuseIfMissing(command.MissingRight(rights, root));
-        return Claimed(command.EncodeFor(Caller.AccessorId, tailLength));
+        return Claims.TakeFor(command.EncodeFor(Caller.AccessorId, tailLength));
     }
 
     /// <summary>Writes a command to the log. If the state refuses it, answers 500 with the reason and returns null.</summary>
@@ -273,8 +291,12 @@ public sealed partial class ApiRequest
         EndMeasuring();
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
-        (_exchange, _output, _state, _target) = (null!, null, null, default);
-        ReleaseBody();
+        _exchange = null!;
+        _output = null;
+        _state = null;
+        _target = default;
+        Body.Release();
+        Claims.Release();
         Caller = Caller.None;
         Query.Clear();
         ReleaseBuffers();

@@ -37,8 +37,8 @@ internal static class JsonBody
     {
         try
         {
-            byte[]? body = await request.ReadBodyAsync(maxBytes).ConfigureAwait(false);
-            using (request.MeterDecoding())
+            byte[]? body = await request.Body.ReadAsync(maxBytes).ConfigureAwait(false);
+            using (request.Claims.MeterDecoding())
                 return (true, decode(body ?? throw new GoJsonException("http: request body too large")));
         }
         catch (OutOfMemoryException)
@@ -58,7 +58,7 @@ internal static class JsonBody
         where T : class
     {
         // The request keeps its body for the second read.
-        if (await request.ReadBodyAsync(MaxBytes).ConfigureAwait(false) is not null)
+        if (await request.Body.ReadAsync(MaxBytes).ConfigureAwait(false) is not null)
             return (await DecodeAsync(request, DecodeFailed, decode, MaxBytes, explainsNamespace).ConfigureAwait(false)).Body;
         await request.RespondErrorAsync(413, $"Request body too large, max allowed is {MaxBytes} bytes").ConfigureAwait(false);
         return null;

@@ -15,7 +15,8 @@ public sealed class NotLeaderException() : Exception("node is not the leader");
 public sealed class LeadershipLostException() : Exception("leadership lost while committing log");
 
 /// <summary>Too many writes are queued. Nothing was written. Shown as 429.</summary>
-public class OverloadedException(string message = "rate limit exceeded, try again later or against a different server") : Exception(message);
+public class OverloadedException(string message = "rate limit exceeded, try again later or against a different server")
+    : Exception(message);
 
 /// <summary>What the failure of a write means.</summary>
 public static class FailedWrite

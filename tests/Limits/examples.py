@@ -76,7 +76,8 @@ BODIES = {
     "put-agent-token-one": [{"Token": TOKEN}],
     "put-catalog-deregister": [{"Node": "n{n}"}],
     "put-catalog-register": [
-        {"Node": "n{n}", "Address": "192.0.2.1", "Service": {"Service": "web", "Tags": ["t{i}"]}, "Checks": [{**CHECK, "ServiceID": "web"}]},
+        {"Node": "n{n}", "Address": "192.0.2.1", "Service": {"Service": "web", "Tags": ["t{i}"]},
+         "Checks": [{**CHECK, "ServiceID": "web"}]},
         {"Node": "n{n}", "Address": "192.0.2.1", "Service": {"Service": "p", "Kind": "connect-proxy", "Port": 1, "Proxy": PROXY}},
     ],
     "put-config": ENTRIES,
@@ -120,7 +121,8 @@ PATH_VALUES = {
     "session/destroy/": ["SESSION"], "session/info/": ["SESSION"], "session/renew/": ["SESSION"],
     "name": ["fixed", "e{n}"], "node": ["fixed", "n{n}"], "service": ["web", "e{n}"], "gateway": ["fixed", "e{n}"],
     "check": ["fixed"], "instance": ["fixed"], "proxy": ["fixed-proxy"], "subject": ["web"], "status": ["any", "passing"],
-    "key": ["values/{n}", "values/{n}", "new/{n}", "new/{n}", "values/", "fill/", ""], "kind": ["service-defaults", "service-intentions", "proxy-defaults"],
+    "key": ["values/{n}", "values/{n}", "new/{n}", "new/{n}", "values/", "fill/", ""],
+    "kind": ["service-defaults", "service-intentions", "proxy-defaults"],
     "address": ["127.0.0.1:1"], "role": ["replication"], "datacenter": ["dc1"], "file": ["index.html"], "path": ["api"],
 }
 

@@ -77,7 +77,8 @@ def draw_filler(dice, place, given):
         item = next(iter(given.values())) if given else least_item(dice, place.schema["additionalProperties"])
         return "{", '"k{i}":' + compact(item), ",", "}"
     kept = "".join(f"{compact(name)}:{compact(value)}," for name, value in (given or {}).items())
-    return dice.choice([("{" + kept + '"x":[', "{}", ",", "]}"), ("{" + kept + '"x":[', "[0]", ",", "]}"), ("{" + kept, '"k{i}":0', ",", "}")])
+    in_list = "{" + kept + '"x":['
+    return dice.choice([(in_list, "{}", ",", "]}"), (in_list, "[0]", ",", "]}"), ("{" + kept, '"k{i}":0', ",", "}")])
 
 
 def draw_body(dice, operation):

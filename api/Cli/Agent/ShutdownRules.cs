@@ -22,7 +22,9 @@ internal static class ShutdownRules
     /// <summary>How long the parts of an agent may take to stop. All that was acknowledged is on disk already.</summary>
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long the parts may take to stop after a fatal error. The failed part may never stop, and only a restart helps.</summary>
+    /// <summary>
+    /// How long the parts may take to stop after a fatal error. The failed part may never stop, and only a restart helps.
+    /// </summary>
     public static readonly TimeSpan FailureLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Longest graceful leave.</summary>

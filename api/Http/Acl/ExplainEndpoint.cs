@@ -28,7 +28,7 @@ internal static class ExplainEndpoint
         // A policy without a question asks for everything that it changes.
         bool isChange = body.Draft is not null && body.Question.Resource.Length == 0;
         bool isWrong;
-        using (request.MeterDecoding())
+        using (request.Claims.MeterDecoding())
         {
             isWrong = (!isChange && !body.Question.TryRight(out right, out wrong))
                 || (body.Draft is { } draft && !AclRules.TryParse(draft.Rules, out rules, out wrong));

@@ -64,7 +64,7 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
 
         AclPolicyRecord wanted = given with { Id = isNew ? newId().ToString() : id };
         string? refusal;
-        using (request.MeterDecoding())
+        using (request.Claims.MeterDecoding())
             refusal = Refusal(wanted, hasDatacenters);
         if (refusal is not null)
         {

@@ -15,7 +15,7 @@ internal static class RegistrationMemory
     /// </summary>
     public static async ValueTask<bool> RefuseIfFullAsync(ApiRequest request, AgentMemory? memory, bool replaces)
     {
-        if (memory is null || (replaces && request.AlreadyRead.Length <= RequestBudget.SmallBodyBytes))
+        if (memory is null || (replaces && request.Body.AlreadyRead.Length <= RequestBudget.SmallBodyBytes))
             return false;
         if (await memory.HasRoomAsync().ConfigureAwait(false))
         {
@@ -35,8 +35,8 @@ internal static class RegistrationMemory
     private static void ClaimStoring(ApiRequest request)
     {
         const long CopiesOfText = 32, CopiesOfEscaped = 64;
-        ReadOnlySpan<byte> body = request.AlreadyRead.Span;
+        ReadOnlySpan<byte> body = request.Body.AlreadyRead.Span;
         if (body.Length > RequestBudget.SmallCommandBytes)
-            request.ClaimWork((CopiesOfText * body.Length) + (CopiesOfEscaped * (body.Length - body.CountAny(s_unescaped))));
+            request.Claims.TakeWork((CopiesOfText * body.Length) + (CopiesOfEscaped * (body.Length - body.CountAny(s_unescaped))));
     }
 }

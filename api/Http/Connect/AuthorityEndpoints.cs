@@ -40,7 +40,7 @@ internal static class AuthorityEndpoints
     /// <summary>Reads the certificate request in the body, as DER.</summary>
     /// <exception cref="SigningRefusedException">There is none.</exception>
     public static async ValueTask<byte[]> ReadCsrAsync(ApiRequest request) =>
-        await request.ReadBodyAsync(MaxCsrBytes).ConfigureAwait(false) is { } body && FromPem(Encoding.ASCII.GetString(body)) is { } found
+        await request.Body.ReadAsync(MaxCsrBytes).ConfigureAwait(false) is { } body && FromPem(Encoding.ASCII.GetString(body)) is { } found
             ? found
             : throw new SigningRefusedException("CSR is not a certificate request in PEM form") { IsMalformed = true };
 

@@ -84,7 +84,7 @@ internal sealed class Http1Connection(
                     Interlocked.MemoryBarrier();
                     if (_isIdle && _input.IsDraining)
                         break;
-                    if (_input.Unread.Length > ApiRequest.SmallHeadBytes)
+                    if (_input.Unread.Length > RequestClaims.SmallHeadBytes)
                         (_longHead ??= new(application.Services.Budgets.Heads, socket)).Count(_input.Unread.Length);
                     timer?.AwaitHead(hasBytes: !_isIdle);
                     ValueTask arrival = socket.WaitAsync(onLoop: _input.Unread.Length < Http1Input.SmallBytes);

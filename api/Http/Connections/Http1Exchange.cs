@@ -117,7 +117,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
         bool isClean = _input is null || (Output.IsWhole && Arriving is null && !_isBroken);
         _output?.Dispose();
         // The buffers of a long head would stay in the pool.
-        if (!isClean || HeadBytes > ApiRequest.SmallHeadBytes)
+        if (!isClean || HeadBytes > RequestClaims.SmallHeadBytes)
             return;
         (_input, _body, HasStarted) = (null!, null, false);
         pool.Return(this);

@@ -36,7 +36,7 @@ public sealed class EventEndpoints(UserEvents events, Func<string, ReadOnlyMemor
     {
         if (request.Caller.Authorizer.Missing(new AclRight(AclResource.Event, AclLevel.Write, request.Tail)) is { } missing)
             throw new PermissionDeniedException { Right = missing };
-        byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
+        byte[]? body = await request.Body.ReadAsync(MaxBodyBytes).ConfigureAwait(false);
         var fired = new UserEvent
         {
             Id = newId().ToString(),

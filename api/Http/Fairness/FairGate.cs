@@ -20,11 +20,15 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
 
     public ClientTable Clients => clients;
 
-    /// <summary>True if the answer to a forwarded request is a refusal by another gate or budget. Its headers must have been copied.</summary>
-    public static bool IsRefusal(ApiRequest request, int status) => status == 429 && request.Answer.First(HeaderNames.RetryAfter) is not null;
+    /// <summary>
+    /// True if the answer to a forwarded request is a refusal by another gate or budget. Its headers must have been copied.
+    /// </summary>
+    public static bool IsRefusal(ApiRequest request, int status) =>
+        status == 429 && request.Answer.First(HeaderNames.RetryAfter) is not null;
 
     /// <summary>Delays such a refusal, if the other gate has left that to this agent.</summary>
-    public static Task DelayForwardedAsync(ApiRequest request) => (request.ContentLength ?? request.AlreadyRead.Length) > MaxHeldBodyBytes ? DelayAsync(request) : Task.CompletedTask;
+    public static Task DelayForwardedAsync(ApiRequest request) =>
+        (request.ContentLength ?? request.Body.AlreadyRead.Length) > MaxHeldBodyBytes ? DelayAsync(request) : Task.CompletedTask;
 
     /// <summary>Answers a request, at once unless its client is slowed.</summary>
     public ValueTask AnswerAsync(ApiRequest request, Route route)

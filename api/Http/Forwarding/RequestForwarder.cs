@@ -60,7 +60,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Passes one request on and answers it with the answer of the server.</summary>
     public async ValueTask ForwardAsync(ApiRequest request)
     {
-        if (Large is not null && request.Method is not ("GET" or "HEAD") && await request.HasLargeBodyAsync().ConfigureAwait(false))
+        if (Large is not null && request.Method is not ("GET" or "HEAD") && await request.Body.IsLargeAsync().ConfigureAwait(false))
         {
             sign(request);
             await StreamAsync(request, Large).ConfigureAwait(false);
@@ -68,7 +68,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         }
 
         // No read has a use for a body, and the server would hold it for as long as the read waits.
-        if (request.Method is not ("GET" or "HEAD") && !await request.HoldBodyAsync(MaxBodyBytes).ConfigureAwait(false))
+        if (request.Method is not ("GET" or "HEAD") && !await request.Body.HoldAsync(MaxBodyBytes).ConfigureAwait(false))
         {
             await request.RespondErrorAsync(413, $"Request body too large, max size: {MaxBodyBytes} bytes.").ConfigureAwait(false);
             return;
@@ -129,7 +129,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         TimeSpan wait = WaitOf(request);
         if (wait > TimeSpan.Zero && !isForeign && Here is null && IsValidWait(request))
             return _waits.AskAsync(request, wait);
-        if (!request.AlreadyRead.IsEmpty)
+        if (!request.Body.AlreadyRead.IsEmpty)
             return CallWithBodyAsync(request, wait);
         // Without a body, the pool and the further await would cost more than this array.
         var encoded = new ArrayBufferWriter<byte>(HeadBytes);
@@ -139,13 +139,14 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
 
     private async ValueTask<ReadOnlyMemory<byte>> CallWithBodyAsync(ApiRequest request, TimeSpan wait)
     {
-        using var encoded = new PooledBuffer(HeadBytes + request.AlreadyRead.Length);
+        using var encoded = new PooledBuffer(HeadBytes + request.Body.AlreadyRead.Length);
         Encode(request, encoded);
         return await ask(encoded.Memory, request.MayRepeat, LongestWait(wait), request.Aborted).ConfigureAwait(false);
     }
 
     private static void Encode(ApiRequest request, IBufferWriter<byte> to) => ForwardedCodec.Write(
-        to, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, request.AlreadyRead.Span);
+        to, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders,
+        request.Body.AlreadyRead.Span);
 
     /// <summary>False for a request that the server answers or refuses at once.</summary>
     private static bool IsValidWait(ApiRequest request) =>

@@ -27,7 +27,7 @@ internal static class KvPut
         long limit = request.Options.KvMaxValueSizeBytes;
         if (request.ContentLength > limit)
             return request.RespondErrorAsync(413, TooLargeText(request.ContentLength.Value, limit));
-        int capacity = request.SmallBodyLength;
+        int capacity = request.Body.SmallLength;
         if (hasParameters && LockOf(query) is (var acquires, { } session))
         {
             var fields = new LockFields(request.TailBytes, flags, session);
@@ -71,8 +71,8 @@ internal static class KvPut
         bool isLarge, fits;
         try
         {
-            isLarge = await request.HasLargeBodyAsync().ConfigureAwait(false);
-            fits = isLarge || await request.ReadBodyAsync(command, MaxChunkedBytes).ConfigureAwait(false);
+            isLarge = await request.Body.IsLargeAsync().ConfigureAwait(false);
+            fits = isLarge || await request.Body.ReadAsync(command, MaxChunkedBytes).ConfigureAwait(false);
         }
         catch
         {

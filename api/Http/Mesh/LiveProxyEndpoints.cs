@@ -204,7 +204,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             Admit(server.Root, request.Caller, node, request.Tail);
         }
 
-        byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
+        byte[] body = await request.Body.ReadAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
         var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, Moment.Of(request.Services.Time));
         report = report with { IsOfEnvoy = isOfEnvoy, Term = server.ReadyTerm };
         DatacenterFailure? refusal = Take(server.Root, request.Caller, report, serverIds);

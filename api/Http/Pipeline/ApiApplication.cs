@@ -147,7 +147,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
     private ValueTask DispatchAsync(ApiRequest request)
     {
         services.Asked?.Invoke();
-        request.ClaimHead();
+        request.Claims.TakeHead();
         if (services.PassAll is { } pass)
             return MayWrite(request) ? pass(request) : request.RespondErrorAsync(403, RestrictedText);
         request.Answer.Set(s_least);

@@ -34,7 +34,7 @@ internal sealed class StreamedBody(ApiRequest request) : PipeReader
         _body.AdvanceTo(consumed, examined);
         // What was read ahead of a chunked body has left now, and large writes have limits of their own.
         if (request.Bill.ReceivedBytes > UploadLimits.SmallValueBytes)
-            request.ReleaseClaim();
+            request.Claims.ReleaseBody();
     }
 
     public override void CancelPendingRead() => _body.CancelPendingRead();

@@ -35,8 +35,8 @@ public static class TxnEndpoints
     {
         try
         {
-            return !request.AlreadyRead.IsEmpty
-                && TxnBody.Read(request.AlreadyRead.Span, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter)
+            return !request.Body.AlreadyRead.IsEmpty
+                && TxnBody.Read(request.Body.AlreadyRead.Span, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter)
                     is { IsRead: true, Errors.Count: 0, TooLong: null };
         }
         catch (GoJsonException)
@@ -77,7 +77,7 @@ public static class TxnEndpoints
             return null;
         }
 
-        if (!await request.ReadBodyAsync(bytes, limit, claimedBytes: UploadLimits.SmallValueBytes).ConfigureAwait(false))
+        if (!await request.Body.ReadAsync(bytes, limit, claimedBytes: UploadLimits.SmallValueBytes).ConfigureAwait(false))
         {
             await request.RespondErrorAsync(413, $"Request body too large, max size: {limit} bytes. {Advice}").ConfigureAwait(false);
             return null;
@@ -86,14 +86,14 @@ public static class TxnEndpoints
         if (bytes.Span.Length > UploadLimits.SmallValueBytes)
         {
             // Long transactions have a budget of their own. The thread that has read the body may serve other connections.
-            request.ReleaseClaim();
+            request.Claims.ReleaseBody();
             await Task.Yield();
         }
 
         TxnBody body;
         try
         {
-            using DecodingMeter meter = request.MeterDecoding();
+            using DecodingMeter meter = request.Claims.MeterDecoding();
             body = TxnBody.Read(bytes.Span, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter);
         }
         catch (GoJsonException malformed)
@@ -138,14 +138,17 @@ public static class TxnEndpoints
         if (!Fences.TryRead(request.Query, [], out Fence? fence, out Refusal refusal))
             await request.RefuseAsync(refusal).ConfigureAwait(false);
         else if (await request.ApplyAsync(request.Authorized(fence, new RunTxn(ops)), "raft apply failed: ").ConfigureAwait(false) is { } result)
-            await RespondAsync(request, options, result.Outcome == CommandOutcome.FencedOff ? new TxnOutcome([], [(0, result.Refusal!)]) : TxnOutcome.Of(result), isRead: false).ConfigureAwait(false);
+        {
+            TxnOutcome outcome = result.Outcome == CommandOutcome.FencedOff ? new([], [(0, result.Refusal!)]) : TxnOutcome.Of(result);
+            await RespondAsync(request, options, outcome, isRead: false).ConfigureAwait(false);
+        }
     }
 
     /// <summary>A short transaction may read megabytes, and holds them until its response has left.</summary>
     private static void ClaimReads(ApiRequest request, StateRoot root, IReadOnlyList<TxnOp> ops)
     {
         if (ApplyCost.OfReads(root, ops) is > FreeReadBytes and long bytes)
-            request.ClaimWork(bytes);
+            request.Claims.TakeWork(bytes);
     }
 
     /// <summary>The errors of operations that the caller may not run, or whose object the caller does not see. Any of them ends the transaction before it begins.</summary>

@@ -32,7 +32,7 @@ internal static class CheckEndpoint
 
     private static async ValueTask AnswerAsync(ApiRequest request)
     {
-        if (await request.ReadBodyAsync(MaxTextBytes).ConfigureAwait(false) is not { } body)
+        if (await request.Body.ReadAsync(MaxTextBytes).ConfigureAwait(false) is not { } body)
         {
             await request.RespondErrorAsync(413, $"A text may have {MaxTextBytes} bytes").ConfigureAwait(false);
             return;
@@ -80,7 +80,7 @@ internal static class CheckEndpoint
 
     private static (HclPosition, string)? InHcl(ApiRequest request, string text)
     {
-        using DecodingMeter meter = request.MeterDecoding();
+        using DecodingMeter meter = request.Claims.MeterDecoding();
         try
         {
             HclParser.Parse(text);
@@ -94,7 +94,7 @@ internal static class CheckEndpoint
 
     private static (HclPosition, string)? InRules(ApiRequest request, string text)
     {
-        using DecodingMeter meter = request.MeterDecoding();
+        using DecodingMeter meter = request.Claims.MeterDecoding();
         return AclRules.Read(text, isStored: false, out _) is { } wrong ? PlaceOf(wrong.Message, wrong.InnerException) : null;
     }
 
@@ -114,7 +114,7 @@ internal static class CheckEndpoint
     /// <summary>Reads an entry as <c>config write</c> does, in HCL or JSON.</summary>
     private static ConfigEntry? EntryOf(ApiRequest request, string text, out string refusal, out HclException? cause)
     {
-        using DecodingMeter meter = request.MeterDecoding();
+        using DecodingMeter meter = request.Claims.MeterDecoding();
         refusal = new ConfigSource("entry", ConfigSource.Hcl, text).Parse(out ConfigValue document, out cause) ?? "";
         return refusal.Length > 0 ? null : EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal);
     }

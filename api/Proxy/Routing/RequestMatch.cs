@@ -103,9 +103,12 @@ internal sealed class RequestMatch
     /// <param name="otherwise">The result if the expression is too large.</param>
     private static TextTest Deferred(Func<string?> expression, bool otherwise)
     {
-        var test = new Lazy<TextTest>(() => expression() is not { } text ? static _ => false
-            : CachedRegex.TryCreate($"^(?:{text})$", out CachedRegex? regex, out _) ? new TextTest(regex.IsMatch)
-            : _ => otherwise);
+        var test = new Lazy<TextTest>(() =>
+        {
+            if (expression() is not { } text)
+                return static _ => false;
+            return CachedRegex.TryCreate($"^(?:{text})$", out CachedRegex? regex, out _) ? new TextTest(regex.IsMatch) : _ => otherwise;
+        });
         return text => test.Value(text);
     }
 

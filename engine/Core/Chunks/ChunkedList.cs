@@ -3,12 +3,14 @@ using System.Collections;
 namespace Praetor.Core.Chunks;
 
 /// <summary>
-/// A list in small arrays, for whatever follows the size of the state. A <see cref="List{T}"/> doubles in one allocation, which the collector
-/// can refuse although the heap has room. One thread writes. Others may read the items that were published to them.
+/// A list in small arrays, for whatever follows the size of the state. A <see cref="List{T}"/> doubles in one allocation, which the
+/// collector can refuse although the heap has room. One thread writes. Others may read the items that were published to them.
 /// </summary>
 public sealed class ChunkedList<T> : IReadOnlyList<T>
 {
-    /// <summary>With items of up to 80 bytes, a chunk is no large object. Neither is the list of chunks, up to eight million items.</summary>
+    /// <summary>
+    /// With items of up to 80 bytes, a chunk is no large object. Neither is the list of chunks, up to eight million items.
+    /// </summary>
     private const int ChunkItems = 1024;
 
     // It grows like a list, because most lists are short.
@@ -19,7 +21,8 @@ public sealed class ChunkedList<T> : IReadOnlyList<T>
     public int Count { get; private set; }
 
     /// <summary>An item. The index is not compared with <see cref="Count"/>, which readers on other threads may see too early.</summary>
-    public ref T this[int index] => ref index < ChunkItems ? ref _first[index] : ref _further[(index / ChunkItems) - 1]![index % ChunkItems];
+    public ref T this[int index] =>
+        ref index < ChunkItems ? ref _first[index] : ref _further[(index / ChunkItems) - 1]![index % ChunkItems];
 
     T IReadOnlyList<T>.this[int index] => (uint)index < (uint)Count ? this[index] : throw new ArgumentOutOfRangeException(nameof(index));
 

@@ -9,7 +9,9 @@ namespace Praetor.Core.Chunks;
 /// </summary>
 public sealed class ChunkedMap<TKey, TValue>(IEqualityComparer<TKey>? comparer = null) where TKey : notnull
 {
-    /// <summary>A capacity of <see cref="Dictionary{TKey, TValue}"/>. With entries of up to 40 bytes, the table is no large object.</summary>
+    /// <summary>
+    /// A capacity of <see cref="Dictionary{TKey, TValue}"/>. With entries of up to 40 bytes, the table is no large object.
+    /// </summary>
     private const int TableItems = 1931;
 
     private const int BitsOfSplit = 4;
@@ -42,7 +44,8 @@ public sealed class ChunkedMap<TKey, TValue>(IEqualityComparer<TKey>? comparer =
     /// <summary>Finds it by another form of the key, such as a span. The comparer must know that form.</summary>
     public bool TryGetByOther<TOther>(TOther key, [MaybeNullWhen(false)] out TValue value) where TOther : notnull, allows ref struct
     {
-        Dictionary<TKey, TValue> table = _root.Table ?? Find(((IAlternateEqualityComparer<TOther, TKey>)_comparer).GetHashCode(key), out _).Table!;
+        Dictionary<TKey, TValue> table = _root.Table
+            ?? Find(((IAlternateEqualityComparer<TOther, TKey>)_comparer).GetHashCode(key), out _).Table!;
         return table.GetAlternateLookup<TOther>().TryGetValue(key, out value);
     }
 

@@ -25,7 +25,8 @@ public sealed class CachedRegex(string expression, TimeSpan? maxMatchTime = null
 
     /// <summary>Returns an expression that compiles, or the error of <see cref="GoRegex.TryCompile"/>.</summary>
     public static bool TryCreate(
-        string expression, [NotNullWhen(true)] out CachedRegex? regex, [NotNullWhen(false)] out string? error, TimeSpan? maxMatchTime = null)
+        string expression, [NotNullWhen(true)] out CachedRegex? regex, [NotNullWhen(false)] out string? error,
+        TimeSpan? maxMatchTime = null)
     {
         regex = new CachedRegex(expression, maxMatchTime);
         error = null;

@@ -5,8 +5,8 @@ using Praetor.Core.Memory;
 namespace Praetor.Core.Filtering;
 
 /// <summary>
-/// The compiled regular expressions of a process. One takes 0.3 to 2.5 MB however short it is, so nothing else keeps any. The account counts
-/// what compiling and matching have allocated, and not an estimate. Thread-safe.
+/// The compiled regular expressions of a process. One takes 0.3 to 2.5 MB however short it is, so nothing else keeps any. The account
+/// counts what compiling and matching have allocated, and not an estimate. Thread-safe.
 /// </summary>
 public sealed class RegexCache
 {
@@ -35,7 +35,8 @@ public sealed class RegexCache
         }
 
         long before = GC.GetAllocatedBytesForCurrentThread();
-        regex = GoRegex.TryCompile(key.Expression, out Regex? made, out string? error, key.MaxMatchTime) ? made : throw new FormatException(error);
+        regex = GoRegex.TryCompile(key.Expression, out Regex? made, out string? error, key.MaxMatchTime)
+            ? made : throw new FormatException(error);
         var compiled = new CompiledRegex(key) { Regex = regex };
         lock (_gate)
         {
@@ -73,7 +74,9 @@ public sealed class RegexCache
         }
     }
 
-    /// <summary>Evicts at random. Filters and routes use their expressions in a cycle, in which the oldest is the next that is needed.</summary>
+    /// <summary>
+    /// Evicts at random. Filters and routes use their expressions in a cycle, in which the oldest is the next that is needed.
+    /// </summary>
     private void Trim(long maxBytes)
     {
         lock (_gate)

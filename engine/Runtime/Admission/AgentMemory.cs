@@ -66,7 +66,9 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
 
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
-    /// <summary>True from the mark of shedding on, garbage included. A holder that cannot wait for a collection then stops growing.</summary>
+    /// <summary>
+    /// True from the mark of shedding on, garbage included. A holder that cannot wait for a collection then stops growing.
+    /// </summary>
     public bool IsShort() => heap.UsedBytes >= Marks.SheddingBytes;
 
     /// <inheritdoc/>

@@ -22,7 +22,9 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
     /// <summary>A body up to this length needs no claim, so renewals and locks never wait.</summary>
     public const int SmallBodyBytes = 4096;
 
-    /// <summary>A command up to this length needs no claim. A small body with its head makes no longer one, nor does a check's update.</summary>
+    /// <summary>
+    /// A command up to this length needs no claim. A small body with its head makes no longer one, nor does a check's update.
+    /// </summary>
     public const int SmallCommandBytes = 32 * 1024;
 
     /// <summary>A body is copied into its command, its log entry and the log's frame, and buffers are rounded up.</summary>
@@ -84,7 +86,9 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
 
     /// <summary>Claims bytes, and waits for them if it must.</summary>
     /// <param name="bytes">The bytes.</param>
-    /// <param name="unreadBytes">What the kernel may hold for the request meanwhile. A cgroup counts that, so waiters have a budget, too.</param>
+    /// <param name="unreadBytes">
+    /// What the kernel may hold for the request meanwhile. A cgroup counts that, so waiters have a budget, too.
+    /// </param>
     /// <exception cref="RequestsFullException">Too many wait, or it has waited for <see cref="MaxWait"/>.</exception>
     /// <exception cref="RequestTooLargeException">The heap does not have the room.</exception>
     public ValueTask<Claim> TakeAsync(long bytes, Func<long> unreadBytes)

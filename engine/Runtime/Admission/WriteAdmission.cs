@@ -107,7 +107,8 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, AgentMemory
         if (IsExhausted && !shortness.HasFlag(Shortness.Here))
             SetExhausted(false);
         CommandKind kind = CommandTable.KindOf(command.Span);
-        if (shortness == Shortness.None && !Growth.MayExceed(kind, command.Length, root, current) && !MayBeLarge(kind, command.Length, root))
+        if (shortness == Shortness.None && !Growth.MayExceed(kind, command.Length, root, current)
+            && !MayBeLarge(kind, command.Length, root))
             return default;
         var growth = new Growth(command.Span, root, current, uploadBytes);
         if (growth.Exceeded is { } limit)

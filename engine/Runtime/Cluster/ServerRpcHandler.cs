@@ -212,7 +212,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         return ResultCodec.Encode(new CommandResult(0, refusal is null ? CommandOutcome.Applied : CommandOutcome.Refused, refusal?.Text));
     }
 
-    /// <summary>One that can never fit is refused, and is no failure of the call: that would hold up the agent's other registrations.</summary>
+    /// <summary>
+    /// One that can never fit is refused, and is no failure of the call: that would hold up the agent's other registrations.
+    /// </summary>
     private async ValueTask<RequestFailure?> RegisterAsync(TokenCall call, CancellationToken cancellation)
     {
         try

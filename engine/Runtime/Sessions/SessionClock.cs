@@ -151,7 +151,8 @@ internal sealed class SessionClock
         _sessions.Add(session.Id, deadline);
     }
 
-    private void Begin(byte[] key, LockDelay delay, TimeSpan now) => _delays.Add((key, delay.Index), now + TimeSpan.FromTicks(delay.DelayNs / 100));
+    private void Begin(byte[] key, LockDelay delay, TimeSpan now) =>
+        _delays.Add((key, delay.Index), now + TimeSpan.FromTicks(delay.DelayNs / 100));
 
     private static TimeSpan Deadline(SessionRecord session, TimeSpan now) => now + (2 * TimeSpan.FromTicks(session.TtlNs / 100));
 }

@@ -115,7 +115,9 @@ internal sealed class SessionTimers : IDisposable
         _duties.Track("session expiry", EndAllDueAsync());
     }
 
-    /// <summary>One batch at a time: after an election all sessions can expire together, and a write for each would fill the heap.</summary>
+    /// <summary>
+    /// One batch at a time: after an election all sessions can expire together, and a write for each would fill the heap.
+    /// </summary>
     private async Task EndAllDueAsync()
     {
         try

@@ -312,7 +312,7 @@ public sealed class HoldTests : IAsyncDisposable
 
     private void Release() => _child.Hold.Release(async request =>
     {
-        _atPraetor.Enqueue($"{request.Method} {request.RawTarget} {Encoding.UTF8.GetString((await request.ReadBodyAsync(100))!)}");
+        _atPraetor.Enqueue($"{request.Method} {request.RawTarget} {Encoding.UTF8.GetString((await request.Body.ReadAsync(100))!)}");
         await request.SendAsync(200, null, "praetor"u8.ToArray());
     });
 }

@@ -12,7 +12,9 @@ using static Praetor.Tests.State.StateHarness;
 
 namespace Praetor.Tests.State;
 
-/// <summary>At two sizes of the state, no command takes more memory in apply than admission has priced, and none makes a large array.</summary>
+/// <summary>
+/// At two sizes of the state, no command takes more memory in apply than admission has priced, and none makes a large array.
+/// </summary>
 [Collection(Alone.Name)]
 [Slow]
 public sealed class ApplyPeakTests
@@ -116,8 +118,8 @@ public sealed class ApplyPeakTests
         (CommandKind)command[0] is CommandKind.RestoreCommit or CommandKind.RestoreCommitIf or CommandKind.MoveSet;
 
     /// <summary>
-    /// Admission keeps the room for the loss of all locks free at all times. A lower limit of the history is never refused, because it frees
-    /// several times what it takes.
+    /// Admission keeps the room for the loss of all locks free at all times. A lower limit of the history is never refused, because it
+    /// frees several times what it takes.
     /// </summary>
     private static long PriceOf(CommandBuffer command, StateRoot root)
     {

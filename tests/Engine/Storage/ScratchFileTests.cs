@@ -64,7 +64,8 @@ public sealed class ScratchFileTests : IProcessMemory, IDisposable
 
         await Task.WhenAll(Enumerable.Range(1, 2000).Select(i => _heap.ReadAsync(i, CancellationToken.None).AsTask()));
 
-        string[] open = [.. Directory.GetFiles("/proc/self/fd").Select(TargetOf).Where(path => path.StartsWith(Folder, StringComparison.Ordinal))];
+        string[] open = [.. Directory.GetFiles("/proc/self/fd").Select(TargetOf)
+            .Where(path => path.StartsWith(Folder, StringComparison.Ordinal))];
         Assert.Equal([$"{Folder}/records.0", $"{Folder}/records.1"], open.Order(StringComparer.Ordinal));
     }
 

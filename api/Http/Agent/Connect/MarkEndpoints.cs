@@ -57,7 +57,7 @@ internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, Loc
     private async ValueTask JudgeAsync(ApiRequest request)
     {
         string node = request.Query.Get("node") is { Length: > 0 } named ? named : request.Options.NodeName;
-        byte[] body = await request.ReadBodyAsync(MaxQuestionBytes).ConfigureAwait(false) ?? [];
+        byte[] body = await request.Body.ReadAsync(MaxQuestionBytes).ConfigureAwait(false) ?? [];
         if (MarkQuestion.Read(node, request.Tail, body) is not { } question)
         {
             await request.RespondErrorAsync(400, "the body must be a JSON object with a Mark").ConfigureAwait(false);

@@ -17,12 +17,12 @@ public class IdleRequestTests
             Map = (routes, _) => routes.Map("PUT", "/v1/probe", async request =>
             {
                 seen = request;
-                await request.ReadBodyAsync(1024);
-                await request.RespondTextAsync(200, $"{request.AlreadyRead.Length} bytes");
+                await request.Body.ReadAsync(1024);
+                await request.RespondTextAsync(200, $"{request.Body.AlreadyRead.Length} bytes");
             }, RouteRules.Public),
         });
 
         Assert.StartsWith("4 bytes", (await server.PutAsync("/v1/probe", "body")).Body, StringComparison.Ordinal);
-        await AgentHarness.UntilAsync(() => seen!.AlreadyRead.IsEmpty, "the body is still held");
+        await AgentHarness.UntilAsync(() => seen!.Body.AlreadyRead.IsEmpty, "the body is still held");
     }
 }

@@ -29,7 +29,7 @@ public class PooledRequestTests
         {
             if (request.Tail.Length > 0)
                 request.SetHeader("X-Own", request.Tail);
-            string body = Encoding.ASCII.GetString((await request.ReadBodyAsync(100))!);
+            string body = Encoding.ASCII.GetString((await request.Body.ReadAsync(100))!);
             string headers = string.Concat(request.RequestHeaders.All.ToArray().Select(static header => header.Value));
             await request.RespondTextAsync(200, $"{request.Tail}|{request.Query.Get("q")}|{request.Token}|{headers}|{body}");
         });

@@ -170,7 +170,7 @@ public sealed class TimeoutTests
     private async ValueTask HoldAsync(ApiRequest request)
     {
         _begun.TrySetResult();
-        await request.ReadBodyAsync(10);
+        await request.Body.ReadAsync(10);
         await _released.Task.WaitAsync(request.Aborted);
         await request.RespondTextAsync(200, "released");
     }

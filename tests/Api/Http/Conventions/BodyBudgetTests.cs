@@ -14,13 +14,12 @@ public sealed class BodyBudgetTests : IAsyncLifetime
 
     private readonly ManualTime _time = new();
     private readonly RequestBudget _budget;
-    private readonly Dictionary<string, string> _rules = new() { [""] = """key_prefix "" { policy = "write" }""" };
     private TestServer _server = null!;
 
     public BodyBudgetTests() => _budget = new RequestBudget(Budget, static () => 4 * Budget, _time);
 
     public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(
-        new TestServerOptions { Bodies = _budget, Callers = new RuledCallers(_rules), Map = static (routes, _) => TxnEndpoints.Map(routes) });
+        new TestServerOptions { Bodies = _budget, Map = static (routes, _) => TxnEndpoints.Map(routes) });
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 

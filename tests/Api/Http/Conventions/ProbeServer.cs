@@ -73,7 +73,7 @@ public sealed class ProbeServer : IAsyncLifetime
 
     private static async ValueTask EchoAsync(ApiRequest request)
     {
-        byte[]? body = await request.ReadBodyAsync(100_000);
+        byte[]? body = await request.Body.ReadAsync(100_000);
         if (body is null)
             await request.RespondErrorAsync(413, "too large");
         else

@@ -49,8 +49,8 @@ public sealed class ForwardedBodyTests
         byte[]? body = null;
         ForwardedHttp agent = Agent(async request =>
         {
-            await request.HoldBodyAsync(int.MaxValue);
-            body = await request.ReadBodyAsync(int.MaxValue);
+            await request.Body.HoldAsync(int.MaxValue);
+            body = await request.Body.ReadAsync(int.MaxValue);
             await request.RespondTrueAsync();
         });
 
@@ -67,8 +67,8 @@ public sealed class ForwardedBodyTests
         var request = new ApiRequest(new ApiServices(null, new HttpOptions(), new ManualTime(), NullLoggerFactory.Instance));
         request.Begin(new TestExchange("PUT", "/", Stream.Null) { Body = new WholeBody(Value(1)) });
 
-        Assert.Equal(fits, await request.HoldBodyAsync(limitBytes));
-        Assert.Equal(fits, request.AlreadyRead.Span.SequenceEqual(Value(1)));
+        Assert.Equal(fits, await request.Body.HoldAsync(limitBytes));
+        Assert.Equal(fits, request.Body.AlreadyRead.Span.SequenceEqual(Value(1)));
     }
 
     private static ForwardedHttp Agent(ApiHandler handler)

@@ -96,7 +96,7 @@ internal sealed class FakeVault : IAsyncDisposable
     private async ValueTask AnswerAsync(ApiRequest request)
     {
         string path = request.Path["/v1/".Length..], token = request.Header("X-Vault-Token");
-        byte[] body = await request.ReadBodyAsync(100_000) ?? [];
+        byte[] body = await request.Body.ReadAsync(100_000) ?? [];
         JsonElement given = body.Length > 0 ? JsonDocument.Parse(body).RootElement : default;
         (int Status, string Answer) result;
         lock (Requests)

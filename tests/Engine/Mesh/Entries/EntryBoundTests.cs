@@ -48,10 +48,11 @@ public class EntryBoundTests
     [Fact]
     public void Filters_of_subsets_beyond_the_limit_are_refused_without_being_compiled()
     {
-        static string Subset(int number) => $"'s{number}':{{'Filter':'Node.Node matches `[a-z]{{99}}b`'}}";
+        // Equal expressions would be compiled only once.
+        static string Subset(int number) => $"'s{number}':{{'Filter':'Node.Node matches `[a-z]{{99}}{number:D4}`'}}";
 
         AssertExcessIsNotCompiled(": more than 8192 characters in filters are not supported in one entry", 300,
-            "service-resolver", static count => $"'Subsets':{{{string.Join(',', Enumerable.Range(0, count).Select(Subset))}}}");
+            "service-resolver", static count => $"'Subsets':{{{string.Join(',', Enumerable.Range(count, count).Select(Subset))}}}");
     }
 
     /// <summary>Compiling allocates far more than the other checks, so ten times the elements must cost about the same bytes.</summary>
