@@ -62,6 +62,14 @@ internal sealed class RequestClaims(ApiRequest request)
         Budgets.Memory?.PrepareFor(bytes);
     }
 
+    /// <summary>Claims more for a long document with characters that take six bytes in its stored form or in its response.</summary>
+    public void TakeEscapes(ReadOnlySpan<byte> document)
+    {
+        const long CopiesOfEscaped = 6 * RequestBudget.CopiesOfBody;
+        if (document.Length > RequestBudget.SmallCommandBytes && document.CountAny("<>&"u8) is > RequestBudget.SmallBodyBytes and int count)
+            TakeWork(CopiesOfEscaped * count);
+    }
+
     /// <summary>Claims a long command that a short request has made, as the clone of a token does. Returns the command.</summary>
     public CommandBuffer TakeFor(CommandBuffer command)
     {

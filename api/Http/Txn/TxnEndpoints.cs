@@ -89,6 +89,10 @@ public static class TxnEndpoints
             request.Claims.ReleaseBody();
             await Task.Yield();
         }
+        else
+        {
+            request.Claims.TakeEscapes(bytes.Span);
+        }
 
         TxnBody body;
         try

@@ -119,7 +119,7 @@ public sealed class OrderedIndexBatch<T>
         if (split is null)
             return branch;
         ReadOnlySpan<byte> bound = FirstKey(split);
-        if (!branch.IsFullFor(1, bound.Length))
+        if (!branch.IsFullFor(1, KeyBlock.BytesOf(bound)))
         {
             branch.Insert(at + 1, bound, split);
             return branch;
@@ -146,7 +146,7 @@ public sealed class OrderedIndexBatch<T>
         }
 
         _count++;
-        if (!leaf.IsFullFor(1, key.Length))
+        if (!leaf.IsFullFor(1, KeyBlock.BytesOf(key)))
         {
             leaf.Insert(at, key, value);
             return leaf;

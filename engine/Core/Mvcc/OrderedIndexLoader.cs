@@ -45,13 +45,22 @@ public sealed class OrderedIndexLoader<T>
         private readonly TItem[] _items = new TItem[TreeNode.Capacity];
         private int _count;
 
-        public ReadOnlySpan<byte> LastKey => _keys.WrittenSpan[(_count > 1 ? _ends[_count - 2] : 0)..];
+        /// <summary>All keys of the open node, once it has a long one.</summary>
+        private KeyBlock? _withLongKey;
+
+        public ReadOnlySpan<byte> LastKey =>
+            _withLongKey is { } block ? block[_count - 1] : _keys.WrittenSpan[(_count > 1 ? _ends[_count - 2] : 0)..];
+
+        private KeyBlock Keys => _withLongKey ?? KeyBlock.Of(_keys.WrittenSpan, _ends.AsSpan(0, _count));
 
         public void Add(ReadOnlySpan<byte> key, TItem item)
         {
-            if (TreeNode.IsFull(_count, _keys.WrittenCount, 1, key.Length))
+            if (TreeNode.IsFull(_count, _keys.WrittenCount, 1, KeyBlock.BytesOf(key)))
                 EndNode();
-            _keys.Write(key);
+            if (_withLongKey is not null || key.Length > KeyBlock.LongBytes)
+                _withLongKey = Keys.Insert(_count, key);
+            else
+                _keys.Write(key);
             _ends[_count] = _keys.WrittenCount;
             _items[_count++] = item;
         }
@@ -64,7 +73,8 @@ public sealed class OrderedIndexLoader<T>
 
         private void EndNode()
         {
-            _nodes.Add(new TreeNode<TItem>(null, KeyBlock.Of(_keys.WrittenSpan, _ends.AsSpan(0, _count)), _items[.._count]));
+            _nodes.Add(new TreeNode<TItem>(null, Keys, _items[.._count]));
+            _withLongKey = null;
             _keys.ResetWrittenCount();
             _count = 0;
         }

@@ -14,12 +14,6 @@ internal abstract class TreeNode(object? owner, KeyBlock keys)
     /// <summary>A smaller node is merged with a neighbour if both fit into one.</summary>
     public const int MergeBelow = Capacity / 4;
 
-    /// <summary>Maximum size of a node's keys, because adding a key copies them all. Nodes with very few keys may exceed it.</summary>
-    private const int MaxKeyBytes = 8192;
-
-    /// <summary>Minimum number of keys for this limit, so that splitting a branch leaves two children on each side.</summary>
-    private const int FewKeys = 4;
-
     /// <summary>
     /// The token of the batch. After the commit, <see cref="OrderedIndexTotals"/> may put the node's total here, which needs no room in all
     /// other trees.
@@ -31,12 +25,12 @@ internal abstract class TreeNode(object? owner, KeyBlock keys)
 
     public int Count => Keys.Count;
 
-    /// <summary>True if this many keys with this total size must not be added.</summary>
+    /// <summary>True if this many keys with this total size must not be added. At least four keys always fit.</summary>
     public bool IsFullFor(int keys, int bytes) => IsFull(Count, Keys.KeyBytes, keys, bytes);
 
     /// <summary>The same for a node that is not made yet.</summary>
     public static bool IsFull(int count, int keyBytes, int keys, int bytes) =>
-        count + keys > Capacity || (count >= FewKeys && keyBytes + bytes > MaxKeyBytes);
+        count + keys > Capacity || keyBytes + bytes > KeyBlock.MaxBytes;
 
     /// <summary>In a branch: position of the child that may contain <paramref name="key"/>.</summary>
     public int ChildFor(ReadOnlySpan<byte> key) => Keys.UpperBound(key, 1) - 1;

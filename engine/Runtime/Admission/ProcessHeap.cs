@@ -33,11 +33,14 @@ public sealed class ProcessHeap : IManagedHeap
 
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
 
+    private long _holeBytes;
+    private int _holesSeenAt;
+
     /// <inheritdoc/>
     public long LimitBytes { get; } = HostShape.Current.MemoryBytes;
 
     /// <inheritdoc/>
-    public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
+    public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false) + HoleBytes();
 
     /// <inheritdoc/>
     public long CommittedBytes => GC.GetGCMemoryInfo().TotalCommittedBytes;
@@ -64,6 +67,23 @@ public sealed class ProcessHeap : IManagedHeap
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         else
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+
+    /// <summary>
+    /// The free memory between pinned arrays, above a small share. Pages of FASTER leave it. It counts towards the limit and serves no
+    /// other object, but the collector reports it as free.
+    /// </summary>
+    private long HoleBytes()
+    {
+        const int PinnedHeap = 4, FreeShare = 32;
+        int collections = GC.CollectionCount(0);
+        if (collections != _holesSeenAt)
+        {
+            _holesSeenAt = collections;
+            _holeBytes = Math.Max(GC.GetGCMemoryInfo().GenerationInfo[PinnedHeap].FragmentationAfterBytes - (LimitBytes / FreeShare), 0);
+        }
+
+        return _holeBytes;
     }
 
     private static long LastFullCollection() =>

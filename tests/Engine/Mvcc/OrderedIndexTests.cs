@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Mvcc;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mvcc;
 
@@ -29,6 +30,43 @@ public class OrderedIndexTests
     [Fact]
     public void A_scan_yields_the_keys_under_a_prefix_in_byte_order() =>
         Assert.Equal(["a-x", "a/b", "a/x/1"], Keys(Build("b", "a/x/1", "B", "a/b", "a-x").Scan(Key("a"))));
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Long_and_short_keys_mix(int seed)
+    {
+        var random = new Random(seed);
+        int[] lengths = [0, 0, 0, 0, 0, 0, 300, 2044, 2045, 9000];
+        string KeyOf(int number) => $"{number:D4}".PadRight(4 + lengths[number * 7 % 97 % lengths.Length], 'k');
+        var model = new SortedDictionary<string, int>(StringComparer.Ordinal);
+        OrderedIndexBatch<int> batch = OrderedIndex<int>.Empty.Begin();
+        for (int step = 0; step < 6000; step++)
+        {
+            int number = random.Next(2000);
+            if (random.Next(10) > 0)
+                batch.Set(Key(KeyOf(number)), model[KeyOf(number)] = step);
+            else
+                RemoveRange(model, batch, KeyOf(number), KeyOf(number + random.Next(step / 100 + 1)));
+        }
+
+        var loader = new OrderedIndexLoader<int>();
+        Assert.All(model, entry => Assert.True(loader.TryAdd(Key(entry.Key), entry.Value)));
+        Assert.All([batch.Commit(), loader.Finish()], index =>
+        {
+            Assert.Equal(model.Keys, Keys(index.Scan([])));
+            Assert.All(model, entry => Assert.True(index.TryGet(Key(entry.Key), out int value) && value == entry.Value));
+        });
+    }
+
+    [Fact]
+    public void A_write_beside_long_keys_copies_none_of_them()
+    {
+        OrderedIndex<int> index = Build([.. Enumerable.Range(0, 100).Select(static number => $"{number:D4}".PadRight(100_000, 'k'))]);
+
+        Assert.InRange(AllocatedBytes.Once(() => index.Begin().Set("0099z"u8, 1)), 0, 10_000);
+    }
 
     [Fact]
     public void An_empty_prefix_yields_all_keys() => Assert.Equal(["B", "a", "b"], Keys(Build("b", "a", "B").Scan([])));
