@@ -16,6 +16,9 @@ public static class SpareArrays
     private static readonly Lock s_gate = new();
     private static readonly WeakReference<byte[]?>?[] s_spare = new WeakReference<byte[]?>?[31 * ArraysOfOneSize];
 
+    /// <summary>Frees all that the collector holds back, after it has refused a long array. Optional.</summary>
+    public static Action? ReleaseFreed { get; set; }
+
     /// <summary>Returns an array of at least this length, with any content.</summary>
     public static byte[] Rent(int bytes) => IsLong(bytes) ? RentLong(bytes) : ArrayPool<byte>.Shared.Rent(bytes);
 
@@ -44,7 +47,15 @@ public static class SpareArrays
             }
         }
 
-        return GC.AllocateUninitializedArray<byte>(length);
+        try
+        {
+            return GC.AllocateUninitializedArray<byte>(length);
+        }
+        catch (OutOfMemoryException) when (ReleaseFreed is { } release)
+        {
+            release();
+            return GC.AllocateUninitializedArray<byte>(length);
+        }
     }
 
     private static void ReturnLong(byte[] array)

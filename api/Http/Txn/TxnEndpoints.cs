@@ -148,11 +148,11 @@ public static class TxnEndpoints
         }
     }
 
-    /// <summary>A short transaction may read megabytes, and holds them until its response has left.</summary>
+    /// <summary>A short transaction may read megabytes, and holds them until its response has left. That takes two thirds more.</summary>
     private static void ClaimReads(ApiRequest request, StateRoot root, IReadOnlyList<TxnOp> ops)
     {
         if (ApplyCost.OfReads(root, ops) is > FreeReadBytes and long bytes)
-            request.Claims.TakeWork(bytes);
+            request.Claims.TakeWork(bytes + (bytes / 3 * 2));
     }
 
     /// <summary>The errors of operations that the caller may not run, or whose object the caller does not see. Any of them ends the transaction before it begins.</summary>

@@ -21,6 +21,9 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// <summary>Less work makes no array above 2 MiB, which is the smallest large object in the executable.</summary>
     private const int LargeWorkBytes = 4 << 20;
 
+    /// <summary>What some hundred connections with small requests take. They need no claim.</summary>
+    private const int SmallRequestsBytes = 10 << 20;
+
     private readonly Lock _releasing = new();
     private readonly Lock _gate = new();
     private readonly MemoryPressure _pressure = new();
@@ -96,7 +99,7 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     private long FreeBytes()
     {
         MemoryMarks marks = Marks;
-        return marks.Before(0) - Math.Min(heap.UsedBytes, Math.Max(LiveBytes, marks.SheddingBytes));
+        return marks.Before(SmallRequestsBytes) - Math.Min(heap.UsedBytes, Math.Max(LiveBytes, marks.SheddingBytes));
     }
 
     /// <summary>Adds the gauges.</summary>

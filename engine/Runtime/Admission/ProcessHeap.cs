@@ -36,6 +36,8 @@ public sealed class ProcessHeap : IManagedHeap
     private long _holeBytes;
     private int _holesSeenAt;
 
+    static ProcessHeap() => SpareArrays.ReleaseFreed = Compact;
+
     /// <inheritdoc/>
     public long LimitBytes { get; } = HostShape.Current.MemoryBytes;
 
@@ -66,8 +68,10 @@ public sealed class ProcessHeap : IManagedHeap
         else if (upkeep == Upkeep.Sweep)
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         else
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            Compact();
     }
+
+    private static void Compact() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
     /// <summary>
     /// The free memory between pinned arrays, above a small share. Pages of FASTER leave it. It counts towards the limit and serves no

@@ -425,11 +425,7 @@ internal sealed class ApplyLoop : LoopThread
         _appliedAt = begun;
         Action<CommandKind>? onCommand = Meters is { WantsApplied: true } ? _onCommand : null;
         foreach (LogEntry entry in _batch.AsSpan(0, most))
-        {
-            if (entry.Kind == LogEntryKind.Command)
-                _owner?.PrepareFor(ApplyCost.OfLargeArrays(entry.Payload.Span, _state.Root));
-        }
-
+            _owner?.PrepareFor(ApplyCost.OfLargeArrays(entry.Payload.Length));
         int count = _state.Apply(_batch.AsSpan(0, most), _results, _changes, onCommand, mayEndEarly: true);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
         long bytes = 0;

@@ -54,6 +54,9 @@ public static class ApplyCost
     /// <summary>A shorter command takes less than the room that every heap keeps free.</summary>
     private const int LongCommandBytes = 128 * 1024;
 
+    /// <summary>The strings of a shorter entry have at most 2 MiB.</summary>
+    private const int LargeEntryBytes = 1 << 20;
+
     /// <summary>Apply stops reading at the limit of a transaction.</summary>
     private const long MostReadBytes = (long)CopiesOfRead * UploadLimits.MaxTxnReadBytes;
 
@@ -77,14 +80,7 @@ public static class ApplyCost
     };
 
     /// <summary>The memory of an entry that can make an array above 2 MiB; 0 for all others.</summary>
-    public static long OfLargeArrays(ReadOnlySpan<byte> command, StateRoot root)
-    {
-        if (command.Length > UploadLimits.SmallValueBytes * 2)
-            return (long)CopiesOfText * command.Length;
-        // Its array is rounded up, and what it decodes is a further copy.
-        bool endsUpload = root.Uploads.Length > 0 && CommandTable.KindOf(command) == CommandKind.UploadCommit;
-        return endsUpload ? 3L * root.Uploads.Max(static upload => upload.Length) : 0;
-    }
+    public static long OfLargeArrays(int lengthBytes) => lengthBytes > LargeEntryBytes ? (long)CopiesOfText * lengthBytes : 0;
 
     /// <summary>The end of all sessions. That cannot be refused, so admission keeps the room free.</summary>
     public static long OfLosingLocks(KvTable kv) =>
