@@ -12,9 +12,9 @@ namespace Praetor.Api.Http;
 internal sealed class RequestClaims(ApiRequest request)
 {
     /// <summary>A head up to this length needs no claim.</summary>
-    public const int SmallHeadBytes = 16 * 1024;
+    public const int SmallHeadBytes = 8 * 1024;
 
-    /// <summary>The rest of a head is kept as bytes and as characters, and again when it is decoded.</summary>
+    /// <summary>A head is kept as bytes and as characters, and again when it is decoded.</summary>
     private const int CopiesOfHead = 6;
 
     /// <summary>What is decoded from a body is built again when its command is applied.</summary>
@@ -33,7 +33,7 @@ internal sealed class RequestClaims(ApiRequest request)
     {
         if (request.Exchange.HeadBytes is not (> SmallHeadBytes and int bytes) || _ofHead is not null)
             return;
-        _ofHead = Budgets.Heads.Take(CopiesOfHead * (long)(bytes - SmallHeadBytes));
+        _ofHead = Budgets.Heads.Take(CopiesOfHead * (long)bytes);
         Budgets.Memory?.PrepareFor(_ofHead.Bytes);
     }
 

@@ -11,7 +11,7 @@ from operations import places_in, resolved, schema_for, type_of
 
 # From just below the longest body and head that an agent takes, down to a size that needs no claim.
 BODY_BYTES = [8_380_000, 2_000_000, 500_000, 100_000, 16_000, 3_000]
-HEAD_BYTES = [1_000_000, 200_000, 15_000, 2_000]
+HEAD_BYTES = [1_000_000, 200_000, 15_000, 7_000]
 HOLE = "@hole@"
 NUMBER = b"{n}"
 

@@ -29,6 +29,9 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     private readonly MemoryPressure _pressure = new();
     private volatile Task _collection = Task.CompletedTask;
 
+    /// <summary>Since the last release at the limit.</summary>
+    private long _leastCommittedBytes;
+
     /// <summary>What is kept beside the state.</summary>
     public MemoryLedger Ledger => ledger;
 
@@ -89,6 +92,24 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         {
             if (heap.CommittedBytes + workBytes > heap.LimitBytes)
                 ReleaseFreed();
+        }
+    }
+
+    /// <summary>
+    /// Follows a collection. If that has left the heap at its limit with much freed memory, this releases it: any pinned buffer would fail.
+    /// </summary>
+    internal void LeaveLimit()
+    {
+        lock (_releasing)
+        {
+            long committedBytes = heap.CommittedBytes;
+            _leastCommittedBytes = Math.Min(_leastCommittedBytes, committedBytes);
+            // A release is a collection, too. One that has freed nothing must not cause the next.
+            bool hasGrown = committedBytes > _leastCommittedBytes + LargeWorkBytes;
+            if (!hasGrown || committedBytes + LargeWorkBytes < heap.LimitBytes || committedBytes - heap.UsedBytes < heap.LimitBytes / 8)
+                return;
+            ReleaseFreed();
+            _leastCommittedBytes = heap.CommittedBytes;
         }
     }
 

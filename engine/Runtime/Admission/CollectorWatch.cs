@@ -28,6 +28,7 @@ public sealed class CollectorWatch : IDisposable
                 return;
             try
             {
+                memory.LeaveLimit();
                 memory.Look();
                 _ = new Bait(watch);
             }

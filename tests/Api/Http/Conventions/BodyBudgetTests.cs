@@ -95,7 +95,7 @@ public sealed class BodyBudgetTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(10_000, 404)]
+    [InlineData(8000, 404)]
     [InlineData(100_000, 429)]
     public async Task Only_a_long_head_needs_room(int length, int status)
     {
