@@ -47,7 +47,7 @@ public sealed class ApiBody(ApiRequest request)
         _read = read.Buffer.Length <= limitBytes ? read.Buffer.ToArray() : null;
         request.Bill.ReceivedBytes = read.Buffer.Length;
         request.BodyReader.AdvanceTo(read.Buffer.End);
-        request.Claims.TakeEscapes(_read);
+        request.Claims.TakeForDocument(_read);
         return _read;
     }
 

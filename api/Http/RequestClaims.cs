@@ -62,12 +62,20 @@ internal sealed class RequestClaims(ApiRequest request)
         Budgets.Memory?.PrepareFor(bytes);
     }
 
-    /// <summary>Claims more for a long document with characters that take six bytes in its stored form or in its response.</summary>
-    public void TakeEscapes(ReadOnlySpan<byte> document)
+    /// <summary>
+    /// Claims more for a document that has arrived. The texts of a large one are copied as often as in apply, and some characters take six
+    /// bytes in its stored form or in its response.
+    /// </summary>
+    public void TakeForDocument(ReadOnlySpan<byte> document)
     {
         const long CopiesOfEscaped = 6 * RequestBudget.CopiesOfBody;
-        if (document.Length > RequestBudget.SmallCommandBytes && document.CountAny("<>&"u8) is > RequestBudget.SmallBodyBytes and int count)
-            TakeWork(CopiesOfEscaped * count);
+        if (document.Length <= RequestBudget.SmallCommandBytes)
+            return;
+        long bytes = document.Length > UploadLimits.SmallValueBytes ? (long)RequestBudget.CopiesOfDocument * document.Length : 0;
+        if (document.CountAny("<>&"u8) is > RequestBudget.SmallBodyBytes and int count)
+            bytes += CopiesOfEscaped * count;
+        if (bytes > 0)
+            TakeWork(bytes);
     }
 
     /// <summary>Claims a long command that a short request has made, as the clone of a token does. Returns the command.</summary>

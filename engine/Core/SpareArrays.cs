@@ -31,6 +31,20 @@ public static class SpareArrays
             ArrayPool<byte>.Shared.Return(array);
     }
 
+    /// <summary>Returns a new array with any content, which is not for the pool. One that the collector refuses is tried again.</summary>
+    public static byte[] Allocate(int bytes)
+    {
+        try
+        {
+            return GC.AllocateUninitializedArray<byte>(bytes);
+        }
+        catch (OutOfMemoryException) when (ReleaseFreed is { } release)
+        {
+            release();
+            return GC.AllocateUninitializedArray<byte>(bytes);
+        }
+    }
+
     private static bool IsLong(int bytes) => bytes > s_shortBytes && bytes <= LongestBytes;
 
     private static byte[] RentLong(int bytes)
@@ -47,15 +61,7 @@ public static class SpareArrays
             }
         }
 
-        try
-        {
-            return GC.AllocateUninitializedArray<byte>(length);
-        }
-        catch (OutOfMemoryException) when (ReleaseFreed is { } release)
-        {
-            release();
-            return GC.AllocateUninitializedArray<byte>(length);
-        }
+        return Allocate(length);
     }
 
     private static void ReturnLong(byte[] array)

@@ -41,6 +41,13 @@ class Keys:
         delete_prefix(connection, f"fill/{batch}/", advice)
 
 
+class Values(Keys):
+    """Values of 1 KiB also fill the cache of values."""
+
+    def operation(self, key):
+        return {"KV": {"Verb": "set", "Key": key, "Value": "eHh4" * 341}}
+
+
 class Locks(Keys):
     def prepare(self, connection):
         connection.call("PUT", "catalog/register", {"Node": "holder", "Address": "192.0.2.1"})
@@ -72,4 +79,4 @@ class Instances:
         connection.call("PUT", "catalog/deregister", {"Node": f"node-{batch}"})
 
 
-KINDS = {"keys": Keys, "instances": Instances, "locks": Locks}
+KINDS = {"keys": Keys, "values": Values, "instances": Instances, "locks": Locks}

@@ -91,7 +91,7 @@ public static class TxnEndpoints
         }
         else
         {
-            request.Claims.TakeEscapes(bytes.Span);
+            request.Claims.TakeForDocument(bytes.Span);
         }
 
         TxnBody body;

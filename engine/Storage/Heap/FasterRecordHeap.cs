@@ -192,7 +192,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         int total = head.Bytes is not null ? head.PiecesTotal : _appended.GetValueOrDefault(version)?.Length ?? -1;
         if (total < 0)
             return head.Bytes;
-        byte[] whole = new byte[total];
+        byte[] whole = SpareArrays.Allocate(total);
         for (int at = 0, piece = 0; at < whole.Length; piece++)
         {
             HeapOutput part = await ReadOneAsync(PieceKey(version, piece), cancellation).ConfigureAwait(false);
@@ -310,7 +310,21 @@ public sealed class FasterRecordHeap : IRecordHeap
         }
     }
 
+    /// <summary>A read from disk needs a pinned buffer. See <see cref="PageRetry"/>.</summary>
     private async ValueTask<HeapOutput> ReadOneAsync(long key, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ReadInSessionAsync(key, cancellation).ConfigureAwait(false);
+        }
+        catch (OutOfMemoryException) when (_process is not null)
+        {
+            _process.ReleaseFreed();
+            return await ReadInSessionAsync(key, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<HeapOutput> ReadInSessionAsync(long key, CancellationToken cancellation)
     {
         Session session = _sessions.Rent();
         Status status;
@@ -333,7 +347,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         return default;
     }
 
-    /// <summary>Waits for a read from disk, because its session cannot be reused before.</summary>
+    /// <summary>Completes a read that has left memory, because its session cannot be reused before.</summary>
     private async Task DrainAsync(Session session)
     {
         await session.CompletePendingAsync().ConfigureAwait(false);

@@ -88,6 +88,9 @@ internal static unsafe class HeapDelivery
     [ThreadStatic]
     private static void* t_reader;
 
+    /// <summary>True within <see cref="Run"/>, which wants no record from disk.</summary>
+    public static bool IsRunning => t_deliver is not null;
+
     /// <summary>Reads a record and delivers it in place. <paramref name="reader"/> must be on the stack.</summary>
     public static Status Run<TReader>(Session session, long key, ref TReader reader, ref HeapOutput output) where TReader : struct, IRecordReader
     {

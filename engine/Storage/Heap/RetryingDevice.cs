@@ -88,8 +88,15 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         }
     }
 
-    public override void ReadAsync(int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context) =>
-        Read(new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context), pauses: 0);
+    public override void ReadAsync(
+        int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context)
+    {
+        var read = new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context);
+        if (HeapDelivery.IsRunning)
+            CompleteEmpty(read);
+        else
+            Read(read, pauses: 0);
+    }
 
     public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>
         file.RemoveSegmentAsync(segment, callback, result);
@@ -144,12 +151,13 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
 
         if (read.Segment >= StartSegment)
             Fail(new IOException($"the heap's scratch file {PathOf(read.Segment)} cannot be read: check its disk; a restart rebuilds it"));
-        // FASTER ignores an error code and parses the buffer. Zeros are an empty part of the log, so whatever waits finds no record.
-        unsafe
-        {
-            NativeMemory.Clear((void*)read.Target, read.Length);
-        }
+        CompleteEmpty(read);
+    }
 
+    /// <summary>FASTER ignores an error code and parses the buffer. Zeros are an empty part of the log, so it finds no record.</summary>
+    private static unsafe void CompleteEmpty(PendingRead read)
+    {
+        NativeMemory.Clear((void*)read.Target, read.Length);
         read.Callback(0, read.Length, read.Context);
     }
 

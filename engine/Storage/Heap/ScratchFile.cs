@@ -15,6 +15,10 @@ internal sealed class ScratchFile(string path, ILogger logger) : StorageDeviceBa
     private const uint Failed = 1;
     private const int ReadThreads = 8;
 
+    /// <summary>The threads whose transfer this thread completes; null on all others.</summary>
+    [ThreadStatic]
+    private static BlockingThreads? t_completing;
+
     // One thread, so that a segment is deleted after its last write.
     private readonly BlockingThreads _writer = new("praetor-heap-out", maxThreads: 1);
     private readonly BlockingThreads _readers = new("praetor-heap-in", ReadThreads);
@@ -59,14 +63,17 @@ internal sealed class ScratchFile(string path, ILogger logger) : StorageDeviceBa
         Array.ForEach(segments, Delete);
     }
 
-    /// <summary>If the system gives no thread, the caller does the work.</summary>
-    private static void Run(BlockingThreads threads, Action work)
+    /// <summary>
+    /// If the system gives no thread, the caller does the work. So does a completion that reads the rest of its record: FASTER has given
+    /// that read a buffer, and keeps as many as have ever been in use at once.
+    /// </summary>
+    private void Run(BlockingThreads threads, Action work)
     {
-        if (!threads.TryAdd(work))
+        if ((threads == _readers && t_completing == threads) || !threads.TryAdd(work))
             work();
     }
 
-    private static void Transfer(BlockingThreads threads, DeviceIOCompletionCallback callback, object context, Func<int> transfer) =>
+    private void Transfer(BlockingThreads threads, DeviceIOCompletionCallback callback, object context, Func<int> transfer) =>
         Run(threads, () =>
         {
             uint error = 0;
@@ -82,7 +89,15 @@ internal sealed class ScratchFile(string path, ILogger logger) : StorageDeviceBa
                 error = Failed;
             }
 
-            callback(error, (uint)bytes, context);
+            t_completing = threads;
+            try
+            {
+                callback(error, (uint)bytes, context);
+            }
+            finally
+            {
+                t_completing = null;
+            }
         });
 
     private SafeFileHandle? Find(int segment)

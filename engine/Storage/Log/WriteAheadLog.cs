@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Ports;
 
 namespace Praetor.Storage.Log;
@@ -94,7 +95,7 @@ public sealed partial class WriteAheadLog : IRaftLog
         if (size > BatchFrame.MaxBodyBytes)
             throw new ArgumentException($"a batch of {size} bytes is larger than the log takes", nameof(batch));
         if (_frame.Length < size)
-            _frame = new byte[Math.Max(size, Math.Min(_frame.Length * 2L, BatchFrame.MaxBodyBytes))];
+            _frame = SpareArrays.Allocate((int)Math.Max(size, Math.Min(_frame.Length * 2L, BatchFrame.MaxBodyBytes)));
         Span<byte> frame = _frame.AsSpan(0, (int)size);
         BatchFrame.Write(batch, frame);
         try
@@ -210,7 +211,7 @@ public sealed partial class WriteAheadLog : IRaftLog
                 throw Unreadable(segment, offset);
             if (batch.LastIndex >= next)
             {
-                byte[] frame = new byte[batch.FrameBytes];
+                byte[] frame = SpareArrays.Allocate((int)batch.FrameBytes);
                 if (RandomAccess.Read(segment.File, frame, offset) != frame.Length || !BatchFrame.IsIntact(frame))
                     throw Unreadable(segment, offset);
                 BatchFrame.ReadEntries(frame, batch, next, entries);
