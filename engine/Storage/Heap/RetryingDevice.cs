@@ -92,7 +92,8 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context)
     {
         var read = new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context);
-        if (HeapDelivery.IsRunning)
+        // Only the read of a record has a struct as its context. FASTER may issue a read of compaction on any thread, also on this one.
+        if (HeapDelivery.IsRunning && context is ValueType)
             CompleteEmpty(read);
         else
             Read(read, pauses: 0);
