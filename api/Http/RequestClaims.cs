@@ -17,6 +17,9 @@ internal sealed class RequestClaims(ApiRequest request)
     /// <summary>A head is kept as bytes and as characters, and again when it is decoded.</summary>
     private const int CopiesOfHead = 6;
 
+    /// <summary>A parameter besides its text: its place in the query, its strings, and its place in a set of the handler.</summary>
+    private const long ParameterBytes = 160;
+
     /// <summary>What is decoded from a body is built again when its command is applied.</summary>
     private const int CopiesOfDecoded = 2;
 
@@ -33,7 +36,7 @@ internal sealed class RequestClaims(ApiRequest request)
     {
         if (request.Exchange.HeadBytes is not (> SmallHeadBytes and int bytes) || _ofHead is not null)
             return;
-        _ofHead = Budgets.Heads.Take(CopiesOfHead * (long)bytes);
+        _ofHead = Budgets.Heads.Take((CopiesOfHead * (long)bytes) + (ParameterBytes * request.Exchange.Target.Span.Count('&')));
         Budgets.Memory?.PrepareFor(_ofHead.Bytes);
     }
 

@@ -48,7 +48,7 @@ internal sealed class Link(Socket socket, LoopStream? onLoop) : IDisposable
         var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            UnsentBytes.Limit(socket);
+            UnsentBytes.Limit(socket, UnsentBytes.OfProxy);
             BoundSocket.SetSharedSource(socket, from);
             await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
             return new Link(socket, null);

@@ -31,7 +31,7 @@ internal static class ListeningSocket
                 return null;
             Socket found = inherited[at];
             inherited.RemoveAt(at);
-            UnsentBytes.Limit(found);
+            UnsentBytes.Limit(found, UnsentBytes.OfProxy);
             return found;
         }
     }

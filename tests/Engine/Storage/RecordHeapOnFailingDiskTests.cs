@@ -190,6 +190,45 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         Assert.Equal(RandomBytes.Of(RecordBytes, 1), await read);
     }
 
+    [Fact]
+    public void A_read_that_takes_only_memory_leaves_the_disk_alone()
+    {
+        Put(3000);
+        _disk.IsUnreadable = true;
+
+        Assert.Equal(RecordRead.OnDisk, TryRead(1));
+
+        Assert.False(_log.Contains("cannot be read"));
+    }
+
+    /// <summary>FASTER lets any thread issue the reads of compaction.</summary>
+    [Fact]
+    public async Task Compaction_loses_nothing_beside_such_reads()
+    {
+        Put(20_000);
+        using var end = new CancellationTokenSource();
+        Task reads = Task.Factory.StartNew(() =>
+        {
+            while (!end.IsCancellationRequested)
+                TryRead(20_000);
+        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        foreach (int first in Enumerable.Range(0, 400).Select(static group => (50 * group) + 1))
+            Free(first, first + 48);
+        await PassTimeUntilAsync(() => _heap.LogBytes < 2 * CompactedBytes, step: TimeSpan.Zero);
+        await end.CancelAsync();
+        await reads;
+
+        for (int i = 50; i <= 20_000; i += 50)
+            Assert.Equal(RandomBytes.Of(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
+    }
+
+    private RecordRead TryRead(long version)
+    {
+        Ignoring reader = default;
+        return _heap.TryRead(version, ref reader);
+    }
+
     private void Free(int first, int last)
     {
         for (int i = first; i <= last; i++)
@@ -209,6 +248,13 @@ public sealed class RecordHeapOnFailingDiskTests : IDisposable
         {
             _time.Advance(step ?? RetryingDevice.RetryPause);
             await Task.Delay(1, limit.Token);
+        }
+    }
+
+    private readonly struct Ignoring : IRecordReader
+    {
+        public void OnRecord(ReadOnlySpan<byte> record)
+        {
         }
     }
 
