@@ -74,7 +74,7 @@ public static class Filter
         Predicate<T> test = Combine<T>(parsed, match =>
         {
             if (match.Operator is FilterOperator.Matches or FilterOperator.NotMatches && regexes.IsBounded && ++count > RegexUse.MaxCount)
-                first ??= $"a filter may have at most {RegexUse.MaxCount} regular expressions";
+                first ??= $"a filter may have at most {RegexUse.MaxCount} regular expressions; join some with |";
             match.Regexes = regexes;
             return first is null && schema.TryBind(match, 0, out Predicate<T>? bound, out first) ? bound : static _ => false;
         });

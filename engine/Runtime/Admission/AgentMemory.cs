@@ -32,6 +32,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// <summary>Since the last release at the limit.</summary>
     private long _leastCommittedBytes;
 
+    private long _nextRoomMs;
+
     /// <summary>What is kept beside the state.</summary>
     public MemoryLedger Ledger => ledger;
 
@@ -39,7 +41,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     public StalledReaders Readers { get; } = new(time, log);
 
     /// <summary>The budget of requests with a body.</summary>
-    public RequestBudget Bodies => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.RequestBytes, FreeBytes, time));
+    public RequestBudget Bodies =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.RequestBytes, FreeBytes, time) { MakeRoom = MakeRoom });
 
     /// <summary>The budget of requests with a long head.</summary>
     public RequestBudget Heads => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.LongHeadBytes, FreeBytes, time));
@@ -121,6 +124,21 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     {
         MemoryMarks marks = Marks;
         return marks.Before(SmallRequestsBytes) - Math.Min(heap.UsedBytes, Math.Max(LiveBytes, marks.SheddingBytes));
+    }
+
+    /// <summary>Stops all threads, so it pauses after an attempt that has not helped.</summary>
+    private void MakeRoom(long bytes)
+    {
+        const int PauseFactor = 20, LeastPauseMs = 1000;
+        lock (_releasing)
+        {
+            long begunMs = NowMs;
+            if (begunMs < _nextRoomMs || bytes <= FreeBytes() || bytes > Marks.Before(SmallRequestsBytes) - LiveBytes)
+                return;
+            ReleaseFreed();
+            if (bytes > FreeBytes())
+                _nextRoomMs = NowMs + Math.Max(PauseFactor * (NowMs - begunMs), LeastPauseMs);
+        }
     }
 
     /// <summary>Adds the gauges.</summary>

@@ -12,7 +12,7 @@ public sealed class RequestTooLargeException(long roomBytes)
 
 /// <summary>
 /// Bounds the memory of the requests under way. A request that may wait does so once, in the order of arrival, and holds nothing meanwhile.
-/// All others, and all later growth, get their bytes at once or fail. Thread-safe.
+/// All others get their bytes at once or fail. So does later growth, which may exceed the budget while the heap has room. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The budget of a heap with ample room.</param>
 /// <param name="roomBytes">Returns the free heap. Half of it lowers the budget, down to a quarter.</param>
@@ -49,8 +49,8 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
     private long _unreadBytes;
     private long _watchedAt = time.GetTimestamp();
 
-    /// <summary>The one claim that may exceed the budget, as far as the heap has room.</summary>
-    private Claim? _overdrawn;
+    /// <summary>Collects garbage if that may free so many bytes, before a request is called too large. Optional.</summary>
+    public Action<long>? MakeRoom { get; init; }
 
     /// <summary>The bytes of all claims.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
@@ -111,11 +111,14 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
 
     private void RequireHeap(long bytes)
     {
-        if (bytes > LeastBytes && bytes > FreeBytes)
+        if (bytes <= LeastBytes || bytes <= FreeBytes)
+            return;
+        MakeRoom?.Invoke(bytes);
+        if (bytes > FreeBytes)
             throw new RequestTooLargeException(FreeBytes);
     }
 
-    private bool Fits(long bytes, long capacityBytes) => _heldBytes == 0 || _heldBytes + bytes <= capacityBytes;
+    private bool Fits(long bytes, long capacityBytes) => bytes == 0 || _heldBytes == 0 || _heldBytes + bytes <= capacityBytes;
 
     /// <summary>Those who can wait leave a third to those who cannot, and to growth.</summary>
     private bool FitsWaiter(long bytes) => Fits(bytes, CapacityBytes / 3 * 2);
@@ -176,7 +179,7 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
         lock (_gate)
         {
             long heldBytes = _heldBytes - claim.Bytes + bytes;
-            if (heldBytes <= CapacityBytes || (heldBytes <= FreeBytes && (_overdrawn ??= claim) == claim))
+            if (heldBytes <= FreeBytes)
             {
                 _heldBytes = heldBytes;
                 claim.Bytes = bytes;
@@ -193,8 +196,6 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
         {
             _heldBytes -= claim.Bytes - bytes;
             claim.Bytes = bytes;
-            if (_overdrawn == claim)
-                _overdrawn = null;
             ServeWaiters();
         }
     }

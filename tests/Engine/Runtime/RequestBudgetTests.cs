@@ -98,13 +98,24 @@ public sealed class RequestBudgetTests
     }
 
     [Fact]
-    public void Only_one_request_may_grow_beyond_the_budget()
+    public void Requests_grow_beyond_the_budget_until_they_hold_the_free_heap()
     {
         using RequestBudget.Claim first = _budget.Take(1000), second = _budget.Take(1000);
 
-        first.GrowTo(2 * Budget);
+        first.GrowTo(_roomBytes / 2);
+        second.GrowTo(_roomBytes / 2);
 
-        Assert.Throws<RequestsFullException>(() => second.GrowTo(2000));
+        Assert.Throws<RequestsFullException>(() => second.GrowTo(second.Bytes + 1));
+    }
+
+    [Fact]
+    public void Garbage_makes_no_request_too_large()
+    {
+        var budget = new RequestBudget(Budget, () => _roomBytes, _time) { MakeRoom = bytes => _roomBytes = bytes };
+
+        using RequestBudget.Claim lone = budget.Take(2_000_000);
+
+        Assert.Equal(2_000_000, lone.Bytes);
     }
 
     [Fact]
