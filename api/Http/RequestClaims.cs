@@ -15,7 +15,7 @@ internal sealed class RequestClaims(ApiRequest request)
     public const int SmallHeadBytes = 8 * 1024;
 
     /// <summary>A head is kept as bytes and as characters, and again when it is decoded.</summary>
-    private const int CopiesOfHead = 6;
+    public const int CopiesOfHead = 6;
 
     /// <summary>A parameter besides its text: its place in the query, its strings, and its place in a set of the handler.</summary>
     private const long ParameterBytes = 160;

@@ -4,7 +4,7 @@ using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
 
-/// <summary>Counts the buffer of a long head while that arrives. The budget may end a connection on which it stalls.</summary>
+/// <summary>Claims what a long head will take while it arrives. The budget may end a connection on which it stalls.</summary>
 internal sealed class ArrivingHead(RequestBudget budget, AcceptedSocket socket) : IDisposable
 {
     private RequestBudget.Claim? _claim;
@@ -20,7 +20,7 @@ internal sealed class ArrivingHead(RequestBudget budget, AcceptedSocket socket) 
         {
             _claim ??= budget.Take(0);
             _watch ??= _claim.Watch(() => _bytes, socket.Abort);
-            _claim.GrowTo(2L * bytes);
+            _claim.GrowTo((long)RequestClaims.CopiesOfHead * bytes);
         }
         catch (Exception full) when (full is RequestsFullException or RequestTooLargeException)
         {
