@@ -92,6 +92,17 @@ internal sealed class RequestClaims(ApiRequest request)
     /// <summary>Claims what this thread allocates while it decodes a body that has a claim, until the result is disposed.</summary>
     public DecodingMeter MeterDecoding() => DecodingMeter.Begin(OfBody is { } claim ? ChargeOf(claim, request.Bill.ReceivedBytes) : null);
 
+    /// <summary>Runs a check that parses a text and keeps nothing of it. What it allocates is claimed only meanwhile.</summary>
+    public string? MeterCheck(Func<string?> check)
+    {
+        long heldBytes = OfBody?.Bytes ?? 0;
+        string? refusal;
+        using (MeterDecoding())
+            refusal = check();
+        OfBody?.ShrinkTo(heldBytes);
+        return refusal;
+    }
+
     /// <summary>Lets the budget end the request if its client does not read a long response, until the result is disposed.</summary>
     public ResponseWatch WatchResponse(UnreadAnswers.Hold hold)
     {

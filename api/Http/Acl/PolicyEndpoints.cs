@@ -63,10 +63,7 @@ internal sealed partial class PolicyEndpoints(Func<Guid> newId)
         }
 
         AclPolicyRecord wanted = given with { Id = isNew ? newId().ToString() : id };
-        string? refusal;
-        using (request.Claims.MeterDecoding())
-            refusal = Refusal(wanted, hasDatacenters);
-        if (refusal is not null)
+        if (request.Claims.MeterCheck(() => Refusal(wanted, hasDatacenters)) is { } refusal)
         {
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
             return;
