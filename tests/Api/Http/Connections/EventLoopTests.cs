@@ -188,7 +188,15 @@ public class EventLoopTests
         public Task RunAsync(Func<Task> work) => Task.Factory.StartNew(() =>
         {
             Current = this;
-            return work();
+            try
+            {
+                return work();
+            }
+            finally
+            {
+                // The test runner may continue on this thread. The next test's listener would wait for a turn that never comes.
+                Current = null;
+            }
         }, default, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
     }
 
