@@ -20,7 +20,7 @@ internal static class MemoryChecks
 
     private static void Check(SeenAgent agent, AgentFacts facts, long majorityBytes, FindingList found)
     {
-        bool isSmall = agent.IsServer && facts.HeapLimitBytes < majorityBytes / 100 * Thresholds.SmallServerPercent;
+        bool isSmall = agent.IsServer && MemoryMarks.IsSmaller(facts.HeapLimitBytes, majorityBytes);
         string limit = Words.Size(facts.HeapLimitBytes);
         string end = agent.IsServer ? "the server takes no more data" : "the agent exits";
         string outlook = isSmall

@@ -57,9 +57,6 @@ public static class Thresholds
     /// <summary>Of a client agent's heap. Its views and tokens give way just above that.</summary>
     internal const int ClientMemoryWarningPercent = 75;
 
-    /// <summary>Of the memory of a majority. The reserve of a server with more covers the difference.</summary>
-    internal const int SmallServerPercent = 90;
-
     /// <summary>Of the election timeout. Pauses grow with the state, and a busy moment doubles one.</summary>
     internal const int PauseWarningPercent = 50;
 

@@ -37,9 +37,11 @@ public sealed class RoomInquiry
 
 /// <summary>
 /// Decides whether enough of the other voters have room for a claim to make a majority with this server. Each gives a credit, which
-/// writes use up. A silent voter is no part of a majority, but only a voter's own word refuses a claim. Pure, and not thread-safe.
+/// writes use up. A silent voter is no part of a majority, but only a voter's own word refuses a claim. Equal heaps fill unequally, so
+/// a voter with as much memory as a majority can refuse alone. Pure, and not thread-safe.
 /// </summary>
-public sealed class MajorityRoom
+/// <param name="ownLimitBytes">The limit of this server's heap.</param>
+public sealed class MajorityRoom(long ownLimitBytes)
 {
     /// <summary>A claim waits no longer for credit, and a voter that gives no answer in this time is silent.</summary>
     public const int PatienceMs = 5000;
@@ -78,10 +80,15 @@ public sealed class MajorityRoom
             heard.RemoveAll(voter => IsOverdue(voter, nowMs));
         if (_needed <= 0 || heard.Count == 0)
             return MajorityFigures.Unlimited;
-        return new MajorityFigures(
-            CreditOf(Deciding(heard, CreditOf)),
-            Deciding(heard, static voter => voter.Report.Marks.FullBytes).Report.Marks,
-            Deciding(heard, static voter => voter.IsFull ? 0 : 1).IsFull);
+        long creditBytes = CreditOf(Deciding(heard, CreditOf));
+        bool isFull = Deciding(heard, static voter => voter.IsFull ? 0 : 1).IsFull;
+        foreach (Voter voter in _voters.Where(HasVeto))
+        {
+            creditBytes = Math.Min(creditBytes, voter.Report.CreditBytes);
+            isFull |= voter.IsFull;
+        }
+
+        return new MajorityFigures(creditBytes, Deciding(heard, static voter => voter.Report.Marks.FullBytes).Report.Marks, isFull);
     }
 
     /// <summary>Counts writes that were admitted. Asks before a credit is used up, so that writes need not wait.</summary>
@@ -117,8 +124,9 @@ public sealed class MajorityRoom
             return;
         }
 
-        voter.Report = report;
         voter.IsBehind = report.Index < askedIndex;
+        voter.IsStuck = voter.IsBehind && report.Index == voter.Report.Index;
+        voter.Report = report;
         voter.CreditUntilBytes = voter.Spending.AppliedBytes(askedIndex, question.SpentBytes, report.Index) + report.CreditBytes;
         if (question.Claim == MemoryClaim.Ordinary || report.CreditBytes > 0)
             voter.IsFull = !report.Fits && report.CreditBytes == 0;
@@ -134,9 +142,14 @@ public sealed class MajorityRoom
         int fitting = 0;
         bool lacks = false;
         bool waits = false;
+        bool awaitsVeto = false;
         foreach (Voter voter in _voters)
         {
             bool? fits = AnswerOf(voter, inquiry, nowMs);
+            if (fits == false && HasVeto(voter))
+                return MemoryVerdict.Lacks;
+            // Waiting for every voter would let a slow one delay all writes.
+            awaitsVeto |= fits is null && voter.Report.CreditBytes <= inquiry.Claim.WorkBytes && HasVeto(voter);
             fitting += fits == true ? 1 : 0;
             lacks |= fits == false;
             waits |= fits is null && !voter.IsSilent;
@@ -144,7 +157,7 @@ public sealed class MajorityRoom
                 Ask(voter, inquiry.Claim, nowMs);
         }
 
-        if (fitting < _needed && waits && nowMs < inquiry.EndsAtMs)
+        if ((awaitsVeto || (fitting < _needed && waits)) && nowMs < inquiry.EndsAtMs)
             return MemoryVerdict.Waits;
         if (fitting < _needed && lacks)
             return MemoryVerdict.Lacks;
@@ -155,6 +168,15 @@ public sealed class MajorityRoom
     private static bool IsRecent(Voter voter, long nowMs) => nowMs - voter.Last?.AtMs < ValidMs;
 
     private static bool IsOverdue(Voter voter, long nowMs) => nowMs - voter.Open?.AtMs > ValidMs;
+
+    /// <summary>True if a voter can refuse a claim alone. One that applies nothing does not grow, and a delete cannot help it.</summary>
+    private bool HasVeto(Voter voter)
+    {
+        long limitBytes = voter.Report.Marks.LimitBytes;
+        int larger = _voters.Count(other => MemoryMarks.IsSmaller(limitBytes, other.Report.Marks.LimitBytes))
+            + (MemoryMarks.IsSmaller(limitBytes, ownLimitBytes) ? 1 : 0);
+        return !voter.IsSilent && !voter.IsStuck && _needed > 0 && larger <= _needed;
+    }
 
     /// <summary>Whether a claim fits into a voter's heap; null if that takes another report.</summary>
     private bool? AnswerOf(Voter voter, RoomInquiry inquiry, long nowMs)
@@ -215,6 +237,9 @@ public sealed class MajorityRoom
 
         /// <summary>True if its report counts only a part of the log that it was asked about.</summary>
         public bool IsBehind { get; set; }
+
+        /// <summary>True if it is behind, and has applied nothing between its last two reports.</summary>
+        public bool IsStuck { get; set; }
 
         /// <summary>The spent bytes at which its credit ends.</summary>
         public long CreditUntilBytes { get; set; } = RoomReport.UnlimitedBytes;

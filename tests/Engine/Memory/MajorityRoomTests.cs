@@ -15,21 +15,26 @@ public sealed class MajorityRoomTests
     {
         ["ample"] = s_ample,
         ["full"] = s_full,
+        ["small and full"] = s_full with { Marks = new(80 * MiB, Percent: 75) },
+        ["large"] = s_ample with { Marks = new(400 * MiB, Percent: 75) },
         ["older"] = RoomReport.Unlimited,
         ["silent"] = null,
     };
 
-    private readonly MajorityRoom _room = new();
+    private readonly MajorityRoom _room = new(s_marks.LimitBytes);
 
     public MajorityRoomTests() => _room.SetVoters(["a", "b"], needed: 1);
 
     [Theory]
-    [InlineData("ample", "full", MemoryVerdict.Fits)]
-    [InlineData("older", "full", MemoryVerdict.Fits)]
+    [InlineData("ample", "small and full", MemoryVerdict.Fits)]
+    [InlineData("older", "small and full", MemoryVerdict.Fits)]
+    [InlineData("silent", "small and full", MemoryVerdict.Lacks)]
+    [InlineData("ample", "full", MemoryVerdict.Lacks)]
+    [InlineData("large", "full", MemoryVerdict.Lacks)]
     [InlineData("silent", "silent", MemoryVerdict.Fits)]
     [InlineData("silent", "full", MemoryVerdict.Lacks)]
     [InlineData("full", "full", MemoryVerdict.Lacks)]
-    public void Only_a_voter_that_the_majority_needs_refuses(string a, string b, MemoryVerdict expected)
+    public void A_voter_refuses_if_the_majority_needs_it_or_has_no_more_memory(string a, string b, MemoryVerdict expected)
     {
         RoomInquiry inquiry = _room.Inquire(MemoryClaim.Ordinary, MiB, nowMs: 0);
         Assert.Equal(MemoryVerdict.Waits, _room.Judge(inquiry, nowMs: 0));
@@ -37,6 +42,53 @@ public sealed class MajorityRoomTests
         Answer(s_reports[a], s_reports[b]);
 
         Assert.Equal(expected, _room.Judge(inquiry, nowMs: 1));
+    }
+
+    [Fact]
+    public void Growth_waits_for_a_voter_that_was_full_until_it_has_room()
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(s_ample, s_full);
+        Assert.Equal(0, _room.FiguresAt(nowMs: 2000).CreditBytes);
+        RoomInquiry inquiry = _room.Inquire(MemoryClaim.Ordinary, MiB, nowMs: 2000);
+        _room.Judge(inquiry, nowMs: 2000);
+
+        _room.Answer("a", s_ample, askedIndex: 0);
+        Assert.Equal(MemoryVerdict.Waits, _room.Judge(inquiry, nowMs: 2001));
+
+        _room.Answer("b", s_ample, askedIndex: 0);
+        Assert.Equal(MemoryVerdict.Fits, _room.Judge(inquiry, nowMs: 2002));
+    }
+
+    [Theory]
+    [InlineData(30, MemoryVerdict.Fits)]
+    [InlineData(10, MemoryVerdict.Waits)]
+    public void Work_waits_for_a_slow_voter_only_if_that_had_too_little_room(int creditMiB, MemoryVerdict expected)
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(s_ample, s_ample with { CreditBytes = creditMiB * MiB });
+        RoomInquiry inquiry = _room.Inquire(MemoryClaim.OfWork(20 * MiB), costBytes: 0, nowMs: 2000);
+        _room.Judge(inquiry, nowMs: 2000);
+
+        _room.Answer("a", s_ample, askedIndex: 0);
+
+        Assert.Equal(expected, _room.Judge(inquiry, nowMs: 2001));
+    }
+
+    [Theory]
+    [InlineData(1, MemoryVerdict.Fits)]
+    [InlineData(2, MemoryVerdict.Lacks)]
+    public void A_full_voter_that_lags_refuses_only_while_it_applies(long laterIndex, MemoryVerdict expected)
+    {
+        _room.Spend(0, nowMs: 0);
+        Answer(s_ample, s_full with { Index = 1 });
+        RoomInquiry inquiry = _room.Inquire(MemoryClaim.Ordinary, MiB, nowMs: 2000);
+        _room.Judge(inquiry, nowMs: 2000);
+
+        _room.Answer("a", s_ample, askedIndex: 9);
+        _room.Answer("b", s_full with { Index = laterIndex }, askedIndex: 9);
+
+        Assert.Equal(expected, _room.Judge(inquiry, nowMs: 2001));
     }
 
     [Fact]
@@ -56,7 +108,7 @@ public sealed class MajorityRoomTests
     public void A_voter_that_always_lags_gives_credit_for_what_it_has_applied()
     {
         _room.Spend(0, nowMs: 0);
-        Answer(s_ample, s_full);
+        Answer(s_ample, s_reports["small and full"]);
 
         for (int index = 1; index < 10; index++)
         {

@@ -10,13 +10,26 @@ public sealed class MajorityAdmissionTests
 {
     [Theory]
     [InlineData(10, 10, CommandOutcome.Applied)]
-    [InlineData(10, 90, CommandOutcome.Applied)]
-    [InlineData(90, 90, CommandOutcome.Refused)]
+    [InlineData(10, 70, CommandOutcome.Applied)]
+    [InlineData(90, 70, CommandOutcome.Refused)]
     public async Task Growth_needs_room_at_a_majority(int secondMiB, int thirdMiB, CommandOutcome expected)
     {
-        await using SteeredCluster cluster = await StartAsync(new Heap(secondMiB), new Heap(thirdMiB));
+        await using SteeredCluster cluster = await StartAsync(new Heap(secondMiB), new Heap(thirdMiB, limitMiB: 80));
 
         Assert.Equal(expected, (await WriteAsync(cluster)).Outcome);
+    }
+
+    [Fact]
+    public async Task A_full_follower_of_equal_size_refuses_growth_once_it_has_reported()
+    {
+        await using SteeredCluster cluster = await StartAsync(new Heap(10), new Heap(90));
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+
+        CommandResult result;
+        while ((result = await WriteAsync(cluster)).IsApplied)
+            await Task.Delay(20, limit.Token);
+
+        Assert.Contains("low on memory", result.Refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -46,9 +59,9 @@ public sealed class MajorityAdmissionTests
     private static async Task<CommandResult> WriteAsync(SteeredCluster cluster) =>
         await cluster.Old.ProposeAsync(new SetKey("new"u8, 0, null, new byte[2 << 20]).Encode(), default);
 
-    private sealed class Heap(long usedMiB) : IManagedHeap
+    private sealed class Heap(long usedMiB, long limitMiB = 100) : IManagedHeap
     {
-        public long LimitBytes => 100 << 20;
+        public long LimitBytes => limitMiB << 20;
 
         public long UsedBytes { get; set; } = usedMiB << 20;
 

@@ -51,7 +51,7 @@ internal sealed class MemoryScenario
     private readonly MemorySabotage _sabotage;
     private readonly Random _random;
     private readonly Server[] _servers;
-    private readonly MajorityRoom _room = new();
+    private readonly MajorityRoom _room;
     private readonly List<Write> _log = [];
     private readonly List<Write> _writes = [];
     private readonly int _mostKeptBytes;
@@ -73,6 +73,7 @@ internal sealed class MemoryScenario
             MemorySabotage.AllMustAdmit => _servers.Length - 1,
             _ => Majority - 1,
         };
+        _room = new MajorityRoom(Leader.Marks.LimitBytes);
         _room.SetVoters(_servers.Skip(1).Select(static server => server.Id), needed);
     }
 
@@ -250,8 +251,9 @@ internal sealed class MemoryScenario
         }
 
         MemoryVerdict verdict = _room.Judge(write.Inquiry ??= _room.Inquire(claim, costBytes, _nowMs), _nowMs);
-        Demand(verdict != MemoryVerdict.Lacks || claim.WorkBytes > 0 || Living.Count(HasRoom) < Majority,
-            "needless: a write is refused although a majority has room");
+        Demand(verdict != MemoryVerdict.Lacks || claim.WorkBytes > 0 || Living.Count(HasRoom) < Majority
+            || Living.Any(heap => !IsSmall(heap) && !HasRoom(heap)),
+            "needless: a write is refused although only a small server lacks room");
         return verdict;
     }
 
@@ -263,6 +265,9 @@ internal sealed class MemoryScenario
             Demand(!HasRoom(heap), $"needless: a heap refuses what would fit: {heap}");
         return verdict;
     }
+
+    private bool IsSmall(SimulatedHeap heap) =>
+        _servers.Count(other => other.Heap.IsDead || other.Heap.Marks.LimitBytes > heap.Marks.LimitBytes) >= Majority;
 
     /// <summary>True if a heap is clearly below its mark without all that can go, when it has applied the whole log.</summary>
     private bool HasRoom(SimulatedHeap heap)
