@@ -14,8 +14,8 @@ internal sealed class RequestClaims(ApiRequest request)
     /// <summary>A head up to this length needs no claim.</summary>
     public const int SmallHeadBytes = 8 * 1024;
 
-    /// <summary>A head is kept as bytes and as characters, and again when it is decoded.</summary>
-    public const int CopiesOfHead = 6;
+    /// <summary>A head is kept as bytes, and several times as characters: whole, decoded, and in the text of an error.</summary>
+    public const int CopiesOfHead = 16;
 
     /// <summary>A parameter besides its text: its place in the query, its strings, and its place in a set of the handler.</summary>
     private const long ParameterBytes = 160;

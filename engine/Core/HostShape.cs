@@ -39,7 +39,7 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     public long RequestBytes => memoryBytes / 8;
 
     /// <summary>The budget for long heads of requests.</summary>
-    public long LongHeadBytes => memoryBytes / 16;
+    public long LongHeadBytes => memoryBytes / 4;
 
     /// <summary>Most bytes that a server holds of the calls of client agents, and again of servers. The longest call fits.</summary>
     public long CallBytes => Math.Clamp(memoryBytes / 6, 32 * MiB, 128 * MiB);

@@ -23,7 +23,7 @@ internal static class AgentStores
         try
         {
             ServerStores stores = directory is null
-                ? new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore())
+                ? new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore(context.Memory.IsBelowLimit))
                 : OpenFiles(directory, context, progress);
             context.Keep(stores.Heap);
             context.Keep(stores.Log);

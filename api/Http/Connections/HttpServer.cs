@@ -87,6 +87,7 @@ public sealed class HttpServer : IAsyncDisposable
         for (int i = 0; i < _listeners.Count; i++)
         {
             TlsListener? own = i < plain.Count ? null : securing;
+            _listeners[i].WhenRoom = PaceAsync;
             _listeners[i].Start(socket => (Successor ?? this).Accept(socket, own), options.UseEventLoops, _services.Time, _services.Log);
             HttpLog.Listening(_services.Log, _listeners[i].EndPoint.ToString() ?? "");
         }
@@ -122,6 +123,16 @@ public sealed class HttpServer : IAsyncDisposable
 
     private static RequestTimer TimerOf(AcceptedSocket socket, RequestTimers timers) =>
         new(timers, socket.Client, () => socket.Shutdown(SocketShutdown.Both), socket.Abort);
+
+    /// <summary>
+    /// While long requests compete, accepts no faster than the thread pool serves them. A cgroup pays for the unread bytes of a connection
+    /// only once it is accepted.
+    /// </summary>
+    private async Task PaceAsync(CancellationToken stopping)
+    {
+        if (_services.Budgets.Bodies.IsContended || _services.Budgets.Heads.IsContended)
+            await Task.Yield();
+    }
 
     private void CloseListeners() => _listeners.ForEach(static listener => listener.Dispose());
 

@@ -45,7 +45,8 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
         field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.RequestBytes, FreeBytes, time) { MakeRoom = MakeRoom });
 
     /// <summary>The budget of requests with a long head.</summary>
-    public RequestBudget Heads => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.LongHeadBytes, FreeBytes, time));
+    public RequestBudget Heads => field ?? LazyInitializer.EnsureInitialized(
+        ref field, () => new(Host.LongHeadBytes, FreeBytes, time) { LeastBytes = Host.LeastAccountBytes, MakeRoom = MakeRoom });
 
     /// <summary>The state at the last look.</summary>
     public MemoryState State => _pressure.State;
@@ -79,6 +80,9 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     /// True from the mark of shedding on, garbage included. A holder that cannot wait for a collection then stops growing.
     /// </summary>
     public bool IsShort() => heap.UsedBytes >= Marks.SheddingBytes;
+
+    /// <summary>True while the heap, garbage included, leaves the collector and other requests their share.</summary>
+    public bool IsBelowLimit() => heap.UsedBytes < Marks.Before(workBytes: 0);
 
     /// <inheritdoc/>
     public void ReleaseFreed() => heap.Tend(Upkeep.Compaction);

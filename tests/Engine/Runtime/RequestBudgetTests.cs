@@ -37,6 +37,19 @@ public sealed class RequestBudgetTests
     }
 
     [Fact]
+    public void It_is_contended_for_a_second_after_a_refusal()
+    {
+        using RequestBudget.Claim all = _budget.Take(Budget);
+        Assert.False(_budget.IsContended);
+
+        Assert.Throws<RequestsFullException>(() => _budget.Take(1));
+        Assert.True(_budget.IsContended);
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(_budget.IsContended);
+    }
+
+    [Fact]
     public void A_request_that_cannot_wait_is_refused_at_once()
     {
         using RequestBudget.Claim other = _budget.Take(Budget);

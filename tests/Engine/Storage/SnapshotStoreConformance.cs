@@ -66,6 +66,20 @@ public abstract class SnapshotStoreConformance
 public sealed class MemorySnapshotStoreTests : SnapshotStoreConformance
 {
     protected override ISnapshotStore Store { get; } = new MemorySnapshotStore();
+
+    [Fact]
+    public void A_snapshot_without_room_fails_and_keeps_the_previous_one()
+    {
+        bool hasRoom = true;
+        var store = new MemorySnapshotStore(() => hasRoom);
+        Save(store, 10, [9]);
+        hasRoom = false;
+
+        Assert.Throws<IOException>(() => Save(store, 20, [8]));
+
+        using ISnapshotSource source = store.OpenLatest()!;
+        Assert.Equal([9], ReadAll(source));
+    }
 }
 
 public sealed class FileSnapshotStoreTests : SnapshotStoreConformance, IDisposable
