@@ -14,8 +14,11 @@ internal sealed class RequestClaims(ApiRequest request)
     /// <summary>A head up to this length needs no claim.</summary>
     public const int SmallHeadBytes = 8 * 1024;
 
-    /// <summary>A head is kept as bytes, and several times as characters: whole, decoded, and in the text of an error.</summary>
-    public const int CopiesOfHead = 16;
+    /// <summary>A head is kept as bytes and as characters, and again when it is decoded.</summary>
+    public const int CopiesOfHead = 6;
+
+    /// <summary>What a handler may make of a head for a moment, such as the text of an error.</summary>
+    private const long PassingCopiesOfHead = 10;
 
     /// <summary>A parameter besides its text: its place in the query, its strings, and its place in a set of the handler.</summary>
     private const long ParameterBytes = 160;
@@ -36,8 +39,10 @@ internal sealed class RequestClaims(ApiRequest request)
     {
         if (request.Exchange.HeadBytes is not (> SmallHeadBytes and int bytes) || _ofHead is not null)
             return;
-        _ofHead = Budgets.Heads.Take((CopiesOfHead * (long)bytes) + (ParameterBytes * request.Exchange.Target.Span.Count('&')));
+        long keptBytes = (CopiesOfHead * (long)bytes) + (ParameterBytes * request.Exchange.Target.Span.Count('&'));
+        _ofHead = Budgets.Heads.Take(keptBytes + (PassingCopiesOfHead * bytes));
         Budgets.Memory?.PrepareFor(_ofHead.Bytes);
+        _ofHead.ShrinkTo(keptBytes);
     }
 
     /// <summary>Makes the first claim for a body. Only a request that has its connection to itself can wait unread.</summary>

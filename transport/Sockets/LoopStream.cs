@@ -39,7 +39,7 @@ public sealed class LoopStream : AsyncStream
         var connection = new LoopSocket(new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Unspecified)) { IsLoad = true };
         try
         {
-            UnsentBytes.Limit(connection.Socket);
+            UnsentBytes.Limit(connection.Socket, UnsentBytes.OfProxy);
             BoundSocket.SetSharedSource(connection.Socket, from);
             await connection.ConnectAsync(to, loop, cancellation).ConfigureAwait(false);
             // The first object has not seen the connect, and so knows no addresses.

@@ -79,7 +79,7 @@ internal sealed class FileComparison(string dataDirectory, LocalSetup setup, Dat
     private async Task<List<LocalFinding>> CompareAsync(DatacenterCall copy, CancellationToken cancellation)
     {
         MemoryAgentStore store = ConsulRegistrations.Read(dataDirectory);
-        IReadOnlyList<StoredDocument> serviceFiles = store.Load(AgentFileKind.Service), checkFiles = store.Load(AgentFileKind.Check);
+        List<StoredDocument> serviceFiles = [.. store.Load(AgentFileKind.Service)], checkFiles = [.. store.Load(AgentFileKind.Check)];
         if ((_loaded = await setup.LoadAsync(store).ConfigureAwait(false)) is not { } local)
             return [new(Services, "all", Outcome.Different, [Refused])];
         Dictionary<string, JsonObject> services = [], checks = [];

@@ -78,6 +78,7 @@ internal static class ListeningSocket
         {
             if (isUnix)
                 new UnixSocketFile("", "", plan.SocketMode).Apply(plan.SocketPath, log);
+            UnsentBytes.Limit(socket, UnsentBytes.OfProxy);
             socket.Listen();
             return socket;
         }

@@ -40,8 +40,8 @@ public sealed class RoomInquiry
 /// writes use up. A silent voter is no part of a majority, but only a voter's own word refuses a claim. Equal heaps fill unequally, so
 /// a voter with as much memory as a majority can refuse alone. Pure, and not thread-safe.
 /// </summary>
-/// <param name="ownLimitBytes">The limit of this server's heap.</param>
-public sealed class MajorityRoom(long ownLimitBytes)
+/// <param name="ownMarks">Returns the marks of this server.</param>
+public sealed class MajorityRoom(Func<MemoryMarks> ownMarks)
 {
     /// <summary>A claim waits no longer for credit, and a voter that gives no answer in this time is silent.</summary>
     public const int PatienceMs = 5000;
@@ -148,8 +148,7 @@ public sealed class MajorityRoom(long ownLimitBytes)
             bool? fits = AnswerOf(voter, inquiry, nowMs);
             if (fits == false && HasVeto(voter))
                 return MemoryVerdict.Lacks;
-            // Waiting for every voter would let a slow one delay all writes.
-            awaitsVeto |= fits is null && voter.Report.CreditBytes <= inquiry.Claim.WorkBytes && HasVeto(voter);
+            awaitsVeto |= fits is null && IsLikelyToRefuse(voter, inquiry.Claim, nowMs) && HasVeto(voter);
             fitting += fits == true ? 1 : 0;
             lacks |= fits == false;
             waits |= fits is null && !voter.IsSilent;
@@ -169,12 +168,17 @@ public sealed class MajorityRoom(long ownLimitBytes)
 
     private static bool IsOverdue(Voter voter, long nowMs) => nowMs - voter.Open?.AtMs > ValidMs;
 
+    /// <summary>True if a voter is worth a wait although the majority does not need it. A slow one delays only growth.</summary>
+    private static bool IsLikelyToRefuse(Voter voter, MemoryClaim claim, long nowMs) => claim == MemoryClaim.Ordinary
+        ? voter.IsFull
+        : voter.Report.CreditBytes <= claim.WorkBytes && !voter.IsBehind && !IsOverdue(voter, nowMs);
+
     /// <summary>True if a voter can refuse a claim alone. One that applies nothing does not grow, and a delete cannot help it.</summary>
     private bool HasVeto(Voter voter)
     {
-        long limitBytes = voter.Report.Marks.LimitBytes;
-        int larger = _voters.Count(other => MemoryMarks.IsSmaller(limitBytes, other.Report.Marks.LimitBytes))
-            + (MemoryMarks.IsSmaller(limitBytes, ownLimitBytes) ? 1 : 0);
+        long fullBytes = voter.Report.Marks.FullBytes;
+        int larger = _voters.Count(other => MemoryMarks.IsSmaller(fullBytes, other.Report.Marks.FullBytes))
+            + (MemoryMarks.IsSmaller(fullBytes, ownMarks().FullBytes) ? 1 : 0);
         return !voter.IsSilent && !voter.IsStuck && _needed > 0 && larger <= _needed;
     }
 

@@ -54,7 +54,7 @@ public readonly record struct MemoryMarks(long LimitBytes, int Percent, long Loc
     private long ThirdBytes => (LimitBytes - SettingBytes) / 3;
 
     /// <summary>True if a heap is so much smaller than another that its reserve does not cover the difference.</summary>
-    public static bool IsSmaller(long limitBytes, long otherLimitBytes) => limitBytes < otherLimitBytes / 10 * 9;
+    public static bool IsSmaller(long bytes, long otherBytes) => bytes < otherBytes / 10 * 9;
 
     /// <summary>The state of a heap with these live bytes.</summary>
     public MemoryState StateOf(long liveBytes)

@@ -7,16 +7,16 @@ namespace Praetor.Runtime.Admission;
 
 /// <summary>Runs <see cref="MajorityRoom"/>: asks the other voters for their room, as writes need it. Thread-safe.</summary>
 /// <param name="ownId">Node id of this server.</param>
-/// <param name="ownLimitBytes">The limit of its heap.</param>
+/// <param name="ownMarks">Returns its marks.</param>
 /// <param name="servers">Returns the configuration.</param>
 /// <param name="lastIndex">Returns the end of the log.</param>
 /// <param name="ask">Sends a question to a voter, and ends within <see cref="MajorityRoom.PatienceMs"/>.</param>
 /// <param name="time">The clock.</param>
-internal sealed class VoterRooms(string ownId, long ownLimitBytes, Func<ClusterConfiguration> servers, Func<long> lastIndex,
+internal sealed class VoterRooms(string ownId, Func<MemoryMarks> ownMarks, Func<ClusterConfiguration> servers, Func<long> lastIndex,
     Func<string, byte[], ValueTask<ReadOnlyMemory<byte>>> ask, TimeProvider time)
 {
     private readonly Lock _gate = new();
-    private readonly MajorityRoom _room = new(ownLimitBytes);
+    private readonly MajorityRoom _room = new(ownMarks);
     private readonly ChangeSignal _answered = new();
     private ClusterConfiguration? _servers;
     private volatile MajorityFigures _figures = MajorityFigures.Unlimited;

@@ -18,7 +18,7 @@ internal sealed class RoomCalls(ConsensusView consensus, WriteAdmission? admissi
 
     /// <summary>Lets admission ask the other voters.</summary>
     public void Connect(string ownId, IRpcClient calls) =>
-        admission?.Voters = new VoterRooms(ownId, admission.Memory.Marks.LimitBytes, () => consensus.Now.Servers, () => log.LastIndex,
+        admission?.Voters = new VoterRooms(ownId, () => admission.Memory.Marks, () => consensus.Now.Servers, () => log.LastIndex,
             (id, question) => calls.CallAsync(consensus.ServerAddressOf(id), ServerMethod.Room, question, s_patience, consensus.Stopping),
             time);
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Store;
 using Praetor.Tests.Storage;
 
@@ -44,6 +45,18 @@ public sealed class AgentStoreTests
     }
 
     [Fact]
+    public void A_restored_check_keeps_each_text_once()
+    {
+        var record = new CheckRecord { CheckId = "disk", Name = "disk", Notes = "notes" };
+        var spec = new CheckSpec { CheckId = "disk", Name = "disk", Notes = "notes" };
+
+        StoredCheck read = AgentFiles.DecodeCheck(AgentFiles.Encode(new StoredCheck(record, spec, "")));
+
+        Assert.All([read.Record.Name, read.Spec!.CheckId, read.Spec.Name], text => Assert.Same(read.Record.CheckId, text));
+        Assert.Same(read.Record.Notes, read.Spec.Notes);
+    }
+
+    [Fact]
     public void Settings_of_a_proxy_may_be_nested_deeply()
     {
         string deep = $"{{\"a\":{new string('[', 900)}{new string(']', 900)}}}";
@@ -67,7 +80,7 @@ public sealed class AgentStoreTests
         store.Remove(AgentFileKind.Check, "x");
         store.Remove(AgentFileKind.Check, "never there");
         await store.FlushAsync();
-        Assert.Equal((1, 0, 1), (store.Load(AgentFileKind.Service).Count, store.Load(AgentFileKind.Check).Count, store.Load(AgentFileKind.CheckState).Count));
+        Assert.Equal([1, 0, 1], Enum.GetValues<AgentFileKind>().Select(kind => store.Load(kind).Count()));
     }
 
     [Theory]

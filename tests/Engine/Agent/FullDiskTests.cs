@@ -88,7 +88,7 @@ public sealed class FullDiskTests : IAsyncLifetime
 
         public bool IsPersistent => true;
 
-        public IReadOnlyList<StoredDocument> Load(AgentFileKind kind) => _disk.Load(kind);
+        public IEnumerable<StoredDocument> Load(AgentFileKind kind) => _disk.Load(kind);
 
         public void Put(AgentFileKind kind, string id, byte[] json) => Change(kind, () => _disk.Put(kind, id, json));
 

@@ -16,12 +16,13 @@ public sealed class MajorityRoomTests
         ["ample"] = s_ample,
         ["full"] = s_full,
         ["small and full"] = s_full with { Marks = new(80 * MiB, Percent: 75) },
+        ["full at a low setting"] = s_full with { Marks = s_marks with { Percent = 40 } },
         ["large"] = s_ample with { Marks = new(400 * MiB, Percent: 75) },
         ["older"] = RoomReport.Unlimited,
         ["silent"] = null,
     };
 
-    private readonly MajorityRoom _room = new(s_marks.LimitBytes);
+    private readonly MajorityRoom _room = new(static () => s_marks);
 
     public MajorityRoomTests() => _room.SetVoters(["a", "b"], needed: 1);
 
@@ -29,6 +30,7 @@ public sealed class MajorityRoomTests
     [InlineData("ample", "small and full", MemoryVerdict.Fits)]
     [InlineData("older", "small and full", MemoryVerdict.Fits)]
     [InlineData("silent", "small and full", MemoryVerdict.Lacks)]
+    [InlineData("ample", "full at a low setting", MemoryVerdict.Fits)]
     [InlineData("ample", "full", MemoryVerdict.Lacks)]
     [InlineData("large", "full", MemoryVerdict.Lacks)]
     [InlineData("silent", "silent", MemoryVerdict.Fits)]
@@ -73,6 +75,16 @@ public sealed class MajorityRoomTests
         _room.Answer("a", s_ample, askedIndex: 0);
 
         Assert.Equal(expected, _room.Judge(inquiry, nowMs: 2001));
+    }
+
+    [Fact]
+    public void Work_does_not_wait_for_a_full_voter_that_lags()
+    {
+        _room.Spend(0, nowMs: 0);
+        _room.Answer("a", s_ample, askedIndex: 9);
+        _room.Answer("b", s_full with { Index = 1 }, askedIndex: 9);
+
+        Assert.Equal(MemoryVerdict.Fits, _room.Judge(_room.Inquire(MemoryClaim.OfWork(MiB), costBytes: 0, nowMs: 1), nowMs: 1));
     }
 
     [Theory]

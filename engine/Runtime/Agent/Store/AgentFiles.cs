@@ -64,6 +64,7 @@ internal static class AgentFiles
         using JsonDocument json = JsonDocument.Parse(document, s_deep);
         JsonElement root = json.RootElement;
         ServiceRecord record = RecordFiles.ReadService(root.GetProperty("Service"));
+        record = record with { Name = Shared(record.Name, record.Id) };
         return record.Id.Length == 0 || record.Name.Length == 0
             ? throw new JsonException("service without ID or name")
             : new StoredService(record, root.Text("Token"), root.Flag("LocallyRegisteredAsSidecar"))
@@ -96,10 +97,11 @@ internal static class AgentFiles
         using JsonDocument json = JsonDocument.Parse(document, s_deep);
         JsonElement root = json.RootElement;
         JsonElement check = root.GetProperty("Check");
+        string id = check.Text("CheckID");
         var record = new CheckRecord
         {
-            CheckId = check.Text("CheckID"),
-            Name = check.Text("Name"),
+            CheckId = id,
+            Name = Shared(check.Text("Name"), id),
             Notes = check.Text("Notes"),
             ServiceId = check.Text("ServiceID"),
             Type = check.Text("Type"),
@@ -109,7 +111,7 @@ internal static class AgentFiles
         };
         if (record.CheckId.Length == 0)
             throw new JsonException("check without ID");
-        CheckSpec? spec = root.Child("ChkType") is { } type ? RecordFiles.ReadSpec(type) with { CheckId = record.CheckId } : null;
+        CheckSpec? spec = root.Child("ChkType") is { } type ? SpecOf(record, RecordFiles.ReadSpec(type)) : null;
         return new StoredCheck(record, spec, root.Text("Token"));
     }
 
@@ -134,4 +136,10 @@ internal static class AgentFiles
 
     /// <summary>Equal specs give equal bytes.</summary>
     public static byte[] EncodeSpec(CheckSpec spec) => JsonObjects.Write(json => RecordFiles.WriteSpec(json, spec));
+
+    private static CheckSpec SpecOf(CheckRecord record, CheckSpec stored) =>
+        stored with { CheckId = record.CheckId, Name = Shared(stored.Name, record.Name), Notes = Shared(stored.Notes, record.Notes) };
+
+    /// <summary>Keeps equal texts once, as a registration does. An agent that was full must fit into its heap again.</summary>
+    private static string Shared(string text, string known) => text == known ? known : text;
 }

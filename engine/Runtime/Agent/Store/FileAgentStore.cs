@@ -44,19 +44,16 @@ public sealed class FileAgentStore : IAgentStore
     public bool IsPersistent => true;
 
     /// <inheritdoc/>
-    public IReadOnlyList<StoredDocument> Load(AgentFileKind kind)
+    public IEnumerable<StoredDocument> Load(AgentFileKind kind)
     {
-        var documents = new List<StoredDocument>();
         var folder = new DirectoryInfo(FolderOf(_directory, kind));
         foreach (FileInfo file in folder.EnumerateFiles().OrderBy(file => file.Name, StringComparer.Ordinal))
         {
             if (file.Name.EndsWith(TemporarySuffix, StringComparison.Ordinal))
                 TryDelete(file.FullName);
             else if (TryRead(file, kind) is { } document)
-                documents.Add(new StoredDocument(file.FullName, document));
+                yield return new StoredDocument(file.FullName, document);
         }
-
-        return documents;
     }
 
     /// <inheritdoc/>

@@ -27,9 +27,12 @@ public interface IAgentStore : IAsyncDisposable
     /// <summary>False if nothing survives this process (<c>-dev</c>): then a reload also drops what came over HTTP (http-agent 2.4).</summary>
     bool IsPersistent { get; }
 
-    /// <summary>All documents of a kind; blocks, for use at start only. Unreadable ones are left out and logged.</summary>
+    /// <summary>
+    /// All documents of a kind, one at a time: together they can exceed the heap. Blocks, for use at start only. Unreadable ones are left
+    /// out and logged.
+    /// </summary>
     /// <exception cref="IOException">The disk failed to read a service or check.</exception>
-    IReadOnlyList<StoredDocument> Load(AgentFileKind kind);
+    IEnumerable<StoredDocument> Load(AgentFileKind kind);
 
     /// <summary>Queues a document.</summary>
     void Put(AgentFileKind kind, string id, byte[] json);

@@ -13,7 +13,7 @@ public sealed class MemoryAgentStore(bool isPersistent) : IAgentStore
     public bool IsPersistent { get; } = isPersistent;
 
     /// <inheritdoc/>
-    public IReadOnlyList<StoredDocument> Load(AgentFileKind kind)
+    public IEnumerable<StoredDocument> Load(AgentFileKind kind)
     {
         lock (_gate)
             return _documents.TryGetValue(kind, out Dictionary<string, byte[]>? documents) ? [.. documents.Select(static each => new StoredDocument(each.Key, each.Value))] : [];

@@ -37,7 +37,7 @@ internal sealed class AgentPorts(AgentWorld world, SimulatedAgent host, IAgentSt
     public ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
         Catalog.DeregisterAsync(request, token, cancellation);
 
-    public IReadOnlyList<StoredDocument> Load(AgentFileKind kind) =>
+    public IEnumerable<StoredDocument> Load(AgentFileKind kind) =>
         world.Sabotage == AgentSabotage.ResultsForgotten && kind == AgentFileKind.CheckState ? [] : disk.Load(kind);
 
     public void Put(AgentFileKind kind, string id, byte[] json)

@@ -73,7 +73,7 @@ internal sealed class MemoryScenario
             MemorySabotage.AllMustAdmit => _servers.Length - 1,
             _ => Majority - 1,
         };
-        _room = new MajorityRoom(Leader.Marks.LimitBytes);
+        _room = new MajorityRoom(() => Leader.Marks);
         _room.SetVoters(_servers.Skip(1).Select(static server => server.Id), needed);
     }
 
