@@ -31,14 +31,14 @@ public sealed partial class ApiRequest
     {
         get
         {
-            if (RawTarget.StartsWith(JoinPath, StringComparison.Ordinal) && CloudJoinLine.Is(Uri.UnescapeDataString(RawTarget)))
+            if (TargetChars.StartsWith(JoinPath, StringComparison.Ordinal) && CloudJoinLine.Is(Uri.UnescapeDataString(RawTarget)))
                 return JoinPath + Hidden;
             string? path = PathWithoutSecret;
-            if (PathLength == RawTarget.Length)
-                return Cut(path ?? RawTarget);
+            if (PathLength == TargetChars.Length)
+                return Cut(path ?? TargetChars);
             // Users search for tokens by their secrets, too.
             bool isSearch = EncodedPath is "/v1/internal/ui/search";
-            IEnumerable<string> shown = Cut(RawTarget.AsSpan(PathLength + 1)).Split('&').Select(pair =>
+            IEnumerable<string> shown = Cut(TargetChars[(PathLength + 1)..]).Split('&').Select(pair =>
             {
                 string name = pair.Split('=')[0];
                 // Clients may write any letter of the name as an escape, or split pairs by ';' (which is refused, and logged).

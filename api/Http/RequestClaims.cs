@@ -27,20 +27,26 @@ internal sealed class RequestClaims(ApiRequest request)
     private const int CopiesOfDecoded = 2;
 
     private RequestBudget.Claim? _ofHead;
+    private bool _isHeadTaken;
 
     /// <summary>The claim for the body and the work of the request; null while it needs none.</summary>
     public RequestBudget.Claim? OfBody { get; private set; }
 
     private HttpBudgets Budgets => request.Services.Budgets;
 
+    /// <summary>Takes over the claim under which a long head has arrived, so that even its refusal has memory.</summary>
+    public void AdoptHead(RequestBudget.Claim? claim) => _ofHead = claim;
+
     /// <summary>Claims a long head until the request ends. Heads have a budget of their own, because a read may wait for minutes.</summary>
     /// <exception cref="RequestsFullException">There is no room.</exception>
     public void TakeHead()
     {
-        if (request.Exchange.HeadBytes is not (> SmallHeadBytes and int bytes) || _ofHead is not null)
+        if (request.Exchange.HeadBytes is not (> SmallHeadBytes and int bytes) || _isHeadTaken)
             return;
         long keptBytes = (CopiesOfHead * (long)bytes) + (ParameterBytes * request.Exchange.Target.Span.Count('&'));
-        _ofHead = Budgets.Heads.Take(keptBytes + (PassingCopiesOfHead * bytes));
+        _ofHead ??= Budgets.Heads.Take(0);
+        _ofHead.GrowTo(keptBytes + (PassingCopiesOfHead * bytes));
+        _isHeadTaken = true;
         Budgets.Memory?.PrepareFor(_ofHead.Bytes);
         _ofHead.ShrinkTo(keptBytes);
     }
@@ -130,6 +136,7 @@ internal sealed class RequestClaims(ApiRequest request)
         ReleaseBody();
         _ofHead?.Dispose();
         _ofHead = null;
+        _isHeadTaken = false;
     }
 
     private static Action<long> ChargeOf(RequestBudget.Claim claim, long bodyBytes) =>

@@ -38,8 +38,8 @@ public sealed class HostShape(long memoryBytes, int cores = 1)
     /// <summary>Most memory for the bodies of requests under way, and for what is made of them.</summary>
     public long RequestBytes => memoryBytes / 8;
 
-    /// <summary>The budget for long heads of requests.</summary>
-    public long LongHeadBytes => memoryBytes / 4;
+    /// <summary>Long heads of requests keep a quarter of this, however full the heap is.</summary>
+    public long LongHeadBytes => memoryBytes / 16;
 
     /// <summary>Most bytes that a server holds of the calls of client agents, and again of servers. The longest call fits.</summary>
     public long CallBytes => Math.Clamp(memoryBytes / 6, 32 * MiB, 128 * MiB);

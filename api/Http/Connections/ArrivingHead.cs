@@ -28,6 +28,9 @@ internal sealed class ArrivingHead(RequestBudget budget, AcceptedSocket socket) 
         }
     }
 
+    /// <summary>Returns the claim, which the caller must then dispose.</summary>
+    public RequestBudget.Claim? Detach() => Interlocked.Exchange(ref _claim, null);
+
     public void Dispose()
     {
         _watch?.Dispose();

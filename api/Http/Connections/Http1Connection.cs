@@ -107,7 +107,7 @@ internal sealed class Http1Connection(
         }
         catch (OutOfMemoryException) when (_longHead is not null)
         {
-            await RefuseAsync(new BadMessageException("the agent is low on memory for so long a request", 429)).ConfigureAwait(false);
+            await RefuseAsync(LowOnMemory()).ConfigureAwait(false);
         }
         finally
         {
@@ -116,6 +116,8 @@ internal sealed class Http1Connection(
 
         _input.Release();
     }
+
+    private static BadMessageException LowOnMemory() => new("the agent is low on memory for so long a request", 429);
 
     private void EndLongHead()
     {
@@ -132,8 +134,10 @@ internal sealed class Http1Connection(
             return null;
         }
 
-        EndLongHead();
         exchange.Request.Begin(exchange);
+        if (_longHead is not null)
+            exchange.Request.Claims.AdoptHead(_longHead.Detach());
+        EndLongHead();
         return exchange;
     }
 
@@ -169,6 +173,11 @@ internal sealed class Http1Connection(
             exchange.Request.Answer.Status = refused.Status;
             exchange.Arriving?.EndReading();
             throw;
+        }
+        catch (OutOfMemoryException) when (exchange is { HasStarted: false, Method: "GET", Arriving: null })
+        {
+            // Even the usual error response has found no memory.
+            throw LowOnMemory();
         }
 #pragma warning disable CA1031 // The application has logged it.
         catch (Exception) when (exchange.HasStarted)

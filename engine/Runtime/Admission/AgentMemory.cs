@@ -44,9 +44,9 @@ public sealed class AgentMemory(IManagedHeap heap, MemoryLedger ledger, Func<int
     public RequestBudget Bodies =>
         field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Host.RequestBytes, FreeBytes, time) { MakeRoom = MakeRoom });
 
-    /// <summary>The budget of requests with a long head.</summary>
+    /// <summary>The budget of requests with a long head. Their claims only grow, up to half of the free heap.</summary>
     public RequestBudget Heads => field ?? LazyInitializer.EnsureInitialized(
-        ref field, () => new(Host.LongHeadBytes, FreeBytes, time) { LeastBytes = Host.LeastAccountBytes, MakeRoom = MakeRoom });
+        ref field, () => new(Host.LongHeadBytes, () => FreeBytes() / 2, time) { MakeRoom = bytes => MakeRoom(2 * bytes) });
 
     /// <summary>The state at the last look.</summary>
     public MemoryState State => _pressure.State;

@@ -15,7 +15,7 @@ public sealed class RequestTooLargeException(long roomBytes)
 /// All others get their bytes at once or fail. So does later growth, which may exceed the budget while the heap has room. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The budget of a heap with ample room.</param>
-/// <param name="roomBytes">Returns the free heap. Half of it lowers the budget, down to <see cref="LeastBytes"/>.</param>
+/// <param name="roomBytes">Returns the free heap. Half of it lowers the budget, down to a quarter.</param>
 /// <param name="time">The clock.</param>
 public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvider time)
 {
@@ -53,9 +53,6 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
     /// <summary>Collects garbage if that may free so many bytes, before a request is called too large. Optional.</summary>
     public Action<long>? MakeRoom { get; init; }
 
-    /// <summary>The budget of a heap without any room.</summary>
-    public long LeastBytes { get; init; } = maxBytes / 4;
-
     /// <summary>The bytes of all claims.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
@@ -64,6 +61,8 @@ public sealed class RequestBudget(long maxBytes, Func<long> roomBytes, TimeProvi
 
     /// <summary>True if a request waits, or one was refused within the last second.</summary>
     public bool IsContended => Waiting > 0 || time.GetTimestamp() < Volatile.Read(ref _contendedUntil);
+
+    private long LeastBytes => maxBytes / 4;
 
     private long FreeBytes => Math.Max(roomBytes(), LeastBytes);
 

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Txn;
+using Praetor.Core;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
@@ -99,9 +100,24 @@ public sealed class BodyBudgetTests : IAsyncLifetime
     [InlineData(100_000, 429)]
     public async Task Only_a_long_head_needs_room(int length, int status)
     {
-        using RequestBudget.Claim all = _server.Services.Budgets.Heads.Take(long.MaxValue / 2);
+        using RequestBudget.Claim all = _server.Services.Budgets.Heads.Take(HostShape.Current.MemoryBytes);
 
         Assert.Equal(status, (await _server.RawAsync($"GET /v1/kv/{s_long[..length]} HTTP/1.1\r\nHost: x\r\n\r\n")).Status);
+    }
+
+    [Fact]
+    public async Task A_blocking_query_keeps_only_what_its_long_head_occupies()
+    {
+        RequestBudget heads = _server.Services.Budgets.Heads;
+        using (RawConnection waiter = await _server.ConnectAsync())
+        {
+            await waiter.SendAsync($"GET /v1/kv/k?index=999 HTTP/1.1\r\nHost: x\r\nCookie: {s_long}\r\n\r\n");
+            await _server.WaitForWaitersAsync(1);
+            Assert.InRange(heads.HeldBytes, 6 * s_long.Length, 7 * s_long.Length);
+            waiter.Reset();
+        }
+
+        await Wire.UntilAsync(() => heads.HeldBytes == 0);
     }
 
     private static string Put(string key, string value, bool isChunked) => $"PUT /v1/kv/{key} HTTP/1.1\r\nHost: x\r\n" + (isChunked
