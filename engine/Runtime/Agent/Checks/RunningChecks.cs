@@ -30,7 +30,7 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
     {
         bool isRepeated = _running.TryGetValue(spec.CheckId, out Running? before)
             && before.FallsBack == FallsBack(spec)
-            && before.Definition.AsSpan().SequenceEqual(AgentFiles.EncodeSpec(spec));
+            && AgentFiles.AreEqual(before.Spec, spec);
         if (isRepeated && !(renewsTtl && before!.Runner is TtlCheck))
             return;
         await StopAsync(spec.CheckId).ConfigureAwait(false);
@@ -97,7 +97,7 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
             _ => CheckRunners.Create(spec, _options, state, parts.Time, random, parts.Logger),
         };
         if (runner is not null)
-            _running[spec.CheckId] = new Running(runner, AgentFiles.EncodeSpec(spec), FallsBack(spec));
+            _running[spec.CheckId] = new Running(runner, spec, FallsBack(spec));
         return runner;
     }
 
@@ -113,5 +113,5 @@ internal sealed class RunningChecks(LocalState state, AgentParts parts, Random r
         _ => null,
     };
 
-    private sealed record Running(ICheckRunner Runner, byte[] Definition, bool FallsBack);
+    private sealed record Running(ICheckRunner Runner, CheckSpec Spec, bool FallsBack);
 }

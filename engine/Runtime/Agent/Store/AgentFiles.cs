@@ -137,6 +137,10 @@ internal static class AgentFiles
     /// <summary>Equal specs give equal bytes.</summary>
     public static byte[] EncodeSpec(CheckSpec spec) => JsonObjects.Write(json => RecordFiles.WriteSpec(json, spec));
 
+    /// <summary>Compares two specs with their lists and maps.</summary>
+    public static bool AreEqual(CheckSpec one, CheckSpec other) =>
+        one == other || EncodeSpec(one).AsSpan().SequenceEqual(EncodeSpec(other));
+
     private static CheckSpec SpecOf(CheckRecord record, CheckSpec stored) =>
         stored with { CheckId = record.CheckId, Name = Shared(stored.Name, record.Name), Notes = Shared(stored.Notes, record.Notes) };
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Storage;
@@ -185,7 +186,10 @@ public sealed class FileAgentStore : IAgentStore
         {
             if (file.Length > MaxFileBytes)
                 throw new InvalidDataException($"larger than {MaxFileBytes} bytes");
-            return File.ReadAllBytes(file.FullName);
+            using FileStream stream = file.OpenRead();
+            byte[] document = SpareArrays.Allocate((int)stream.Length);
+            stream.ReadExactly(document);
+            return document;
         }
         catch (Exception failure) when (failure is InvalidDataException or FileNotFoundException or UnauthorizedAccessException
             || (failure is IOException && kind == AgentFileKind.CheckState))
