@@ -64,5 +64,5 @@ internal sealed class HttpBudgets(HttpOptions options, AgentMemory? memory = nul
     /// <summary>Warns of tokens in the query string, at a limited rate.</summary>
     public QueryTokenWarnings QueryTokens { get; } = new();
 
-    private static RequestBudget Fixed(long bytes) => new(bytes, static () => HostShape.Current.MemoryBytes, TimeProvider.System);
+    private static RequestBudget Fixed(long bytes) => new(bytes, static () => long.MaxValue / 2, TimeProvider.System);
 }

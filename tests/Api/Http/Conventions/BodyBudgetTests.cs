@@ -1,5 +1,4 @@
 using Praetor.Api.Http.Txn;
-using Praetor.Core;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
@@ -100,7 +99,7 @@ public sealed class BodyBudgetTests : IAsyncLifetime
     [InlineData(100_000, 429)]
     public async Task Only_a_long_head_needs_room(int length, int status)
     {
-        using RequestBudget.Claim all = _server.Services.Budgets.Heads.Take(HostShape.Current.MemoryBytes);
+        using RequestBudget.Claim all = _server.Services.Budgets.Heads.Take(long.MaxValue / 2);
 
         Assert.Equal(status, (await _server.RawAsync($"GET /v1/kv/{s_long[..length]} HTTP/1.1\r\nHost: x\r\n\r\n")).Status);
     }
