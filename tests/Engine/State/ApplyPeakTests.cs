@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
@@ -41,6 +42,8 @@ public sealed class ApplyPeakTests
         ["removal of a node with instances"] = (AddInstance, static () => new DeregisterRequest("n", "", "").Encode()),
         ["removal of a node with sessions"] = (AddSession, static () => new DeregisterRequest("n", "", "").Encode()),
         ["change of a node"] = (AddInstance, static () => Node("n", "10.0.0.2").Encode()),
+        ["new virtual ranges"] = (AddInstance, static () =>
+            new SetVirtualRanges(new(VirtualRange.Default4, VirtualRange.Parse("fd77::/64", isIPv6: true))).Encode()),
         ["delete of an auth method"] = (AddToken, static () => new DeleteAuthMethod("login").Encode()),
     };
 
@@ -75,7 +78,7 @@ public sealed class ApplyPeakTests
             var command = new CommandBuffer(bytes.Length);
             new FieldWriter(command).Raw(bytes);
             // Such a command has a case of its own, which does not count garbage.
-            if (PriceOf(command, state.Root) > FixedBytes)
+            if (PriceOf(command, state.Root) > FixedBytes || (CommandKind)bytes[0] == CommandKind.VirtualRangesSet)
                 continue;
 
             long allocated = AllocatedBytes.Once(() => state.Apply(command));

@@ -107,7 +107,7 @@ internal static class DiskFaults
         new("write raft/wal/vote"),
         new($"read {Segment}"),
         new($"sync {Segment}"),
-        new($"unlink {Heap}"),
+        new($"unlink {Heap}") { Before = static server => server.WriteScratchFileAsync() },
         new($"read {Snapshot}"),
         new("read serf/local.keyring"),
         new("read serf/remote.keyring"),

@@ -135,6 +135,9 @@ internal sealed class DiskServer(FailingDisk disk) : IDisposable
     public Task WritePeersFileAsync() =>
         File.WriteAllTextAsync($"{disk.Path}/raft/peers.json", $$"""[{"id":"{{_nodeId}}","address":"{{Address}}:8300"}]""");
 
+    /// <summary>Leaves a file of values for the next start to delete. A small state has none.</summary>
+    public Task WriteScratchFileAsync() => File.WriteAllTextAsync($"{disk.Path}/raft/heap/records.0", "");
+
     /// <summary>Checks that the server has everything that it ever acknowledged.</summary>
     public async Task AssertNothingIsLostAsync()
     {
