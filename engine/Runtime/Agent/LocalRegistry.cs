@@ -278,7 +278,9 @@ internal sealed partial class LocalRegistry(LocalState state, RunningChecks? run
     private async Task RunAsync(LocalCheck check, bool isNew)
     {
         _touchedChecks.Add(check.Record.CheckId);
-        Files.Put(check);
+        // A start has just read that file. Queued copies of all files would need as much memory again as the checks.
+        if (!_isLoading || check.Source != DefinitionSource.Api)
+            Files.Put(check);
         if (check.Spec is not { } spec || running is null)
             return;
         if (isNew && spec.DeregisterCriticalServiceAfter > TimeSpan.Zero && spec.DeregisterCriticalServiceAfter < CriticalReaper.Minimum)

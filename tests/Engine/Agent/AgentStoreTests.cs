@@ -45,6 +45,20 @@ public sealed class AgentStoreTests
     }
 
     [Fact]
+    public async Task A_start_does_not_write_the_files_of_its_checks_again()
+    {
+        var store = new MemoryAgentStore(isPersistent: true);
+        await using (AgentHarness first = await AgentHarness.StartAsync(store: store))
+            await first.RegisterAsync(AgentHarness.Service("web", AgentHarness.Ttl(id: "c")));
+        byte[] written = Assert.Single(store.Load(AgentFileKind.Check)).Json;
+
+        await using AgentHarness second = await AgentHarness.StartAsync(store: store);
+
+        Assert.Equal("web", second.Check("c").Record.ServiceId);
+        Assert.Same(written, Assert.Single(store.Load(AgentFileKind.Check)).Json);
+    }
+
+    [Fact]
     public void A_restored_check_keeps_each_text_once()
     {
         var record = new CheckRecord { CheckId = "disk", Name = "disk", Notes = "notes" };
