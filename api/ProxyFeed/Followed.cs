@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime;

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;

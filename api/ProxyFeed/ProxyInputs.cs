@@ -1,4 +1,5 @@
 using Praetor.Api.Proxy;
+using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;

@@ -6,7 +6,7 @@ using Praetor.Core.Ports;
 namespace Praetor.Runtime;
 
 /// <summary>No leader was found within the hold time; shown as 500 "No cluster leader".</summary>
-public sealed class NoLeaderException() : Exception("No cluster leader");
+public sealed class NoLeaderException() : Exception(DatacenterFailure.NoLeader.Text);
 
 /// <summary>This server does not lead, and the write is not in the log. It is safe to retry here or on another server.</summary>
 public sealed class NotLeaderException() : Exception("node is not the leader");

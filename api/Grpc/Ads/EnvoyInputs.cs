@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;

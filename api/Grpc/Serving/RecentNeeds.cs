@@ -1,5 +1,6 @@
 using Praetor.Api.Http;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;

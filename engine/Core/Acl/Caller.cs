@@ -5,6 +5,9 @@ namespace Praetor.Core.Acl;
 /// <param name="Authorizer">The rights from the token's policies.</param>
 public sealed record Caller(string AccessorId, Authorizer Authorizer)
 {
+    /// <summary>The accessor id of a caller whose token no server could resolve, so that the down policy decides.</summary>
+    public const string UnresolvedAccessorId = "primary-dc-down";
+
     /// <summary>The caller of all requests while access control is off.</summary>
     public static Caller Unrestricted { get; } = new("", Authorizer.Everything);
 

@@ -40,7 +40,7 @@ public sealed record RemoteCallerOptions(bool AllowsByDefault, DownPolicy DownPo
 public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCallerOptions options, TimeProvider time, ILogger log) : ICallerResolver
 {
     /// <summary>Accessor in denials while no server answers.</summary>
-    public const string Unresolved = "primary-dc-down";
+    public const string Unresolved = Caller.UnresolvedAccessorId;
 
     /// <summary>Maximum number of cached tokens. The least recently used one makes room.</summary>
     public const int MaxTokens = 1024;

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core;
+using Praetor.Core.Background;
 
 namespace Praetor.Runtime.Datacenters;
 
@@ -41,6 +42,19 @@ public record DatacenterRequest(string Method, string Resource)
 
     /// <summary>Returns it with a wait of at most this length.</summary>
     public DatacenterRequest Within(TimeSpan longest) => Wait > longest ? this with { Wait = longest } : this;
+
+    /// <summary>Sends it, and gives up on a response that is overdue.</summary>
+    /// <param name="send">Sends it.</param>
+    /// <param name="time">Clock.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <param name="wait">Counts in place of <see cref="Wait"/>. Optional.</param>
+    public async ValueTask<DatacenterAnswer> SendAsync(
+        DatacenterCall send, TimeProvider time, CancellationToken cancellation, TimeSpan? wait = null)
+    {
+        using var limit = time.Deadline(TimeSpan.FromSeconds(Math.Max(30, (wait ?? Wait).TotalSeconds * 1.5)));
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
+        return await send(this, either.Token).ConfigureAwait(false);
+    }
 
     /// <summary>Method and target, without the token.</summary>
     public sealed override string ToString() => $"{Method} {Target}";

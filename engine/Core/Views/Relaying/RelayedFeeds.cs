@@ -69,7 +69,7 @@ internal sealed class RelayedFeeds(Follower upstream, Func<string, bool> isLocal
     public void Release(Subscription ended) => Unhold((RelayedFeed)ended.Feed);
 
     /// <summary>Ends the views of an agent's tokens that have ceased to be local, or have begun to.</summary>
-    public void CheckTokens(Subscriber subscriber, Subscriptions subscriptions)
+    public void CheckTokens(Subscriber subscriber, Publishing.Subscriptions subscriptions)
     {
         foreach (SubscriberToken token in subscriber.Tokens.Values)
         {
@@ -79,7 +79,7 @@ internal sealed class RelayedFeeds(Follower upstream, Func<string, bool> isLocal
     }
 
     /// <summary>Takes over what the follower has received. True if anything has changed.</summary>
-    public bool Advance(Subscriptions subscriptions)
+    public bool Advance(Publishing.Subscriptions subscriptions)
     {
         foreach (RelayedFeed feed in _missing)
         {
@@ -108,7 +108,7 @@ internal sealed class RelayedFeeds(Follower upstream, Func<string, bool> isLocal
         return true;
     }
 
-    private void Advance(RelayedFeed feed, Subscriptions subscriptions)
+    private void Advance(RelayedFeed feed, Publishing.Subscriptions subscriptions)
     {
         _left.Remove(feed);
         if (upstream.Read(feed.View) is not { } content)

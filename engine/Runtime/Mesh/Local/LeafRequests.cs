@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Core;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;

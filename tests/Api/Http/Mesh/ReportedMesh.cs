@@ -3,6 +3,7 @@ using System.Text.Json;
 using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Mesh.Troubles;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Json;

@@ -3,6 +3,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 

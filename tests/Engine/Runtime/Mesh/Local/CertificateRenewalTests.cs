@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Tests.Support;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;

@@ -1,6 +1,4 @@
-using Praetor.Core;
-
-namespace Praetor.Runtime.Datacenters;
+namespace Praetor.Core;
 
 /// <summary>Why a request was refused.</summary>
 public enum Rejection : byte
@@ -30,6 +28,12 @@ public enum Rejection : byte
 /// <summary>Why a part of the agent has not got what it asked for. Immutable.</summary>
 public sealed record DatacenterFailure(string Text, Rejection Rejection = Rejection.None, FailureKind Kind = FailureKind.Unspecified)
 {
+    /// <summary>No leader stands behind a watch.</summary>
+    public static DatacenterFailure NoLeader { get; } = new("No cluster leader");
+
+    /// <summary>A value that no request can read has no watch.</summary>
+    public static DatacenterFailure NoView { get; } = new("the topic has no view");
+
     /// <summary>True if the token is unknown or lacks a permission.</summary>
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
@@ -50,7 +54,7 @@ public sealed record DatacenterFailure(string Text, Rejection Rejection = Reject
     private int? ReceivedStatus { get; init; }
 
     /// <summary>Classifies an answer of the HTTP API. Its kind is known only if this process has made it.</summary>
-    internal static DatacenterFailure Received(int status, string text, FailureKind? kind) => new(text, status switch
+    public static DatacenterFailure Received(int status, string text, FailureKind? kind) => new(text, status switch
     {
         < 300 or >= 500 => Rejection.None,
         < 400 => Rejection.Redirected,
