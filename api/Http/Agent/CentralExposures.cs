@@ -4,13 +4,14 @@ using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Api.Http.Agent;
 
 /// <summary>Reads what config entries say that the sidecars of a service expose (mesh 6). Thread-safe.</summary>
 /// <param name="cache">Keeps the entries current.</param>
-internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
+internal sealed class CentralExposures(ResponseCache cache) : ICentralDefaults
 {
     /// <summary>A token with new rights sees other entries at the same index, which ends no wait.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(1);
@@ -18,8 +19,8 @@ internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
     /// <summary>Asks once, without the cache. Returns null if there is no answer.</summary>
     public static async Task<CentralExposure?> AskAsync(DatacenterCall ask, string service, string token, CancellationToken cancellation)
     {
-        async Task<DatacenterAnswer<ConfigEntry[]>> AskOneAsync(WatchedQuestion<ConfigEntry[]> question) =>
-            (await ask(question with { Token = token }, cancellation).ConfigureAwait(false)).As(question.Read);
+        async Task<DatacenterAnswer<ConfigEntry[]>> AskOneAsync(Topic<ConfigEntry[]> question) =>
+            (await ask(question.Request() with { Token = token }, cancellation).ConfigureAwait(false)).As(question.FromBody!);
 
         Task<DatacenterAnswer<ConfigEntry[]>[]> asked = Task.WhenAll(QuestionsOf(service).Select(AskOneAsync));
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -29,7 +30,7 @@ internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
     /// <inheritdoc/>
     public async Task<CentralExposure?> ReadAsync(string service, string token, CentralExposure? known, CancellationToken cancellation)
     {
-        WatchedQuestion<ConfigEntry[]>[] questions = QuestionsOf(service);
+        Topic<ConfigEntry[]>[] questions = QuestionsOf(service);
         DatacenterAnswer<ConfigEntry[]>[] answers = await ReadAllAsync(questions, token, cancellation).ConfigureAwait(false);
         CentralExposure? now = ExposureIn(answers, service);
         if (now is null || now != known)
@@ -40,10 +41,10 @@ internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
     }
 
     /// <summary>A name that a filter cannot quote is looked up among all entries.</summary>
-    private static WatchedQuestion<ConfigEntry[]>[] QuestionsOf(string service) =>
+    private static Topic<ConfigEntry[]>[] QuestionsOf(string service) =>
     [
-        MergedServices.QuestionOf(ProxyDefaults.Description, null),
-        MergedServices.QuestionOf(ServiceDefaults.Description, service.AsSpan().ContainsAny('"', '\\') ? null : [service]),
+        ReceivedEntries.TopicOf(ProxyDefaults.Description, null),
+        ReceivedEntries.TopicOf(ServiceDefaults.Description, service.AsSpan().ContainsAny('"', '\\') ? null : [service]),
     ];
 
     private static CentralExposure? ExposureIn(DatacenterAnswer<ConfigEntry[]>[] answers, string service)
@@ -52,16 +53,16 @@ internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
             return null;
         var proxy = new ServiceProxy { DestinationServiceName = service };
         var bare = new ServiceRecord { Name = service, Kind = ServiceKinds.ConnectProxy, Proxy = proxy };
-        ServiceProxy merged = CentralConfig.Merge(bare, new MergedServices.ReceivedEntries(answers)).Proxy!;
+        ServiceProxy merged = CentralConfig.Merge(bare, new ReceivedEntries([.. answers.SelectMany(static each => each.Value!)])).Proxy!;
         return new(merged.ExposeChecks, [.. (merged.ExposePaths ?? []).Select(static path => path.ListenerPort)]);
     }
 
     private Task<DatacenterAnswer<ConfigEntry[]>[]> ReadAllAsync(
-        WatchedQuestion<ConfigEntry[]>[] questions, string token, CancellationToken cancellation) =>
+        Topic<ConfigEntry[]>[] questions, string token, CancellationToken cancellation) =>
         Task.WhenAll(questions.Select(each => ReadOneAsync(each, token, afterIndex: 0, cancellation)));
 
     private async Task<DatacenterAnswer<ConfigEntry[]>> ReadOneAsync(
-        WatchedQuestion<ConfigEntry[]> question, string token, long afterIndex, CancellationToken cancellation)
+        Topic<ConfigEntry[]> question, string token, long afterIndex, CancellationToken cancellation)
     {
         try
         {
@@ -70,7 +71,7 @@ internal sealed class CentralExposures(WatchedAnswers cache) : ICentralDefaults
         }
         catch (TooManyWaitersException full)
         {
-            return DatacenterAnswer.Failed(full.Message).As(question.Read);
+            return DatacenterAnswer.Failed(full.Message).As(question.FromBody!);
         }
     }
 }

@@ -9,6 +9,7 @@ using Praetor.Core.Views;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Http.Agent;
 
@@ -21,7 +22,6 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     /// <summary>With more upstreams than this, the request for their settings would be too long.</summary>
     private const int MaxNames = 50;
 
-    private static readonly WatchedQuestion<ConfigEntry[]> s_ofAll = QuestionOf(ProxyDefaults.Description, null);
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns a service. With a hash, waits until its content has another one, or the time is up. Null if the service is not registered here.</summary>
@@ -40,11 +40,11 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
             if (service is null || mesh is null || !CentralConfig.Concerns(service.Record))
                 return hash.Length == 0 ? service : await agent.WaitForServiceAsync(id, hash, left, cancellation).ConfigureAwait(false);
 
-            WatchedQuestion<ConfigEntry[]>[] targets = [s_ofAll, QuestionOf(service.Record)];
+            Topic<ConfigEntry[]>[] targets = [ReceivedEntries.OfAllProxies, TopicOf(service.Record)];
             DatacenterAnswer<ConfigEntry[]>[] answers =
                 await Task.WhenAll(targets.Select(target => AskAsync(mesh, target, token, cancellation))).ConfigureAwait(false);
             LocalService merged = Merge(service, answers);
-            if (QuestionOf(merged.Record) is var all && all.Target != targets[1].Target)
+            if (TopicOf(merged.Record) is var all && all.Key != targets[1].Key)
             {
                 // The entries have added upstreams, which have settings of their own.
                 targets[1] = all;
@@ -68,48 +68,21 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     }
 
     private static async Task<DatacenterAnswer<ConfigEntry[]>> AskAsync(
-        LocalMesh mesh, WatchedQuestion<ConfigEntry[]> target, string token, CancellationToken cancellation) =>
+        LocalMesh mesh, Topic<ConfigEntry[]> target, string token, CancellationToken cancellation) =>
         (await mesh.Answers.ReadAsync(target, token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false)).Answer;
 
-    private static LocalService Merge(LocalService service, DatacenterAnswer<ConfigEntry[]>[] answers) =>
-        service with { Record = CentralConfig.Merge(service.Record, new ReceivedEntries(answers)) };
+    /// <summary>Without a response there are no entries, and the proxy is shown as it was registered.</summary>
+    private static LocalService Merge(LocalService service, DatacenterAnswer<ConfigEntry[]>[] answers) => service with
+    {
+        Record = CentralConfig.Merge(service.Record, new ReceivedEntries([.. answers.SelectMany(static answer => answer.Value ?? [])])),
+    };
 
     /// <summary>Asks for the settings of the service behind a proxy, and of its upstreams.</summary>
-    private static WatchedQuestion<ConfigEntry[]> QuestionOf(ServiceRecord service)
+    private static Topic<ConfigEntry[]> TopicOf(ServiceRecord service)
     {
         string[] names = [.. (service.Proxy?.Upstreams ?? []).Select(static upstream => upstream.DestinationName)
             .Prepend(service.Proxy?.DestinationServiceName ?? "").Prepend(service.Name)
             .Where(static name => name.Length > 0 && !name.Contains('"', StringComparison.Ordinal)).Distinct(StringComparer.Ordinal)];
-        return QuestionOf(ServiceDefaults.Description, names.Length > MaxNames ? null : names);
-    }
-
-    /// <summary>Asks for the entries of a kind with these names, or with any.</summary>
-    internal static WatchedQuestion<ConfigEntry[]> QuestionOf(EntryKind kind, string[]? names)
-    {
-        string filter = names is null ? ""
-            : "?filter=" + Uri.EscapeDataString(string.Join(" or ", names.Select(static name => $"Name == \"{name}\"")));
-        return new($"/v1/config/{kind.Name}{filter}", new(ViewKind.ConfigEntries, kind.Name), root =>
-        {
-            EntryTable table = root.ConfigEntries;
-            ConfigEntry[] found = [.. (names?.Select(name => table.FindAny(kind, name)).OfType<ConfigEntry>() ?? table.AllOf(kind))
-                .Where(entry => root.Viewer is not { } viewer || EntryAccess.MissingRead(viewer.Rights, kind.Name, entry.Name) is null)];
-            return new(found, Math.Max(1, table.IndexOf(kind.Name))) { Bytes = found.Length * IntPtr.Size };
-        }, ReceivedEntries.ReadAll);
-    }
-
-    /// <summary>The config entries of some answers. Without an answer there are none, and the proxy is shown as it was registered.</summary>
-    internal sealed class ReceivedEntries(DatacenterAnswer<ConfigEntry[]>[] answers) : IConfigEntries
-    {
-        private readonly ConfigEntry[] _entries = [.. answers.SelectMany(static answer => answer.Value ?? [])];
-
-        public ConfigEntry? FindAny(EntryKind kind, string name) => Array.Find(_entries, entry => entry.Kind == kind && string.Equals(entry.Name, name, StringComparison.OrdinalIgnoreCase));
-
-        public IEnumerable<ConfigEntry> AllOf(EntryKind kind) => _entries.Where(entry => entry.Kind == kind);
-
-        public static ConfigEntry[] ReadAll(ReadOnlyMemory<byte> body)
-        {
-            var json = new GoJsonReader(body.Span);
-            return json.ReadAny() is List<object?> documents ? [.. documents.Select(static document => EntryKinds.Read(document, DocumentSource.State, out _)).OfType<ConfigEntry>()] : [];
-        }
+        return ReceivedEntries.TopicOf(ServiceDefaults.Description, names.Length > MaxNames ? null : names);
     }
 }

@@ -2,8 +2,10 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Background;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Enrollment;
@@ -41,11 +43,6 @@ public interface IEnrolledAgent
 /// <param name="log">Log.</param>
 public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeProvider time, int seed, ILogger log)
 {
-    private static readonly TimeSpan s_rootsWait = TimeSpan.FromMinutes(1);
-
-    /// <summary>Short at first: an agent that starts knows no server yet, and must not miss a change of the roots.</summary>
-    private static readonly Backoff s_withoutRoots = new(TimeSpan.FromMilliseconds(100), RenewalTimes.Window);
-
     private static readonly DatacenterFailure s_leftToEnrollment = new("it has expired");
 
     private readonly RenewalTimes _times = new(new Random(seed));
@@ -61,7 +58,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var answers = new WatchedAnswers(ask, time, new Random(seed + 1), log) { Topics = Topics };
+        var subscriptions = new SubscriptionHub(ask, time, Topics);
         var enrollment = new Reenrollment(agent, Refusals, time, new Random(seed + 2), log);
         var duties = new Duties(time);
         var renewal = new CertificateRenewal<AgentCertificate>(_times, time, duties.Stopping)
@@ -70,39 +67,36 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
             Use = agent.Use,
             Report = Log,
         };
-        await using (answers.ConfigureAwait(false))
+        await using (subscriptions.ConfigureAwait(false))
         await using (renewal.ConfigureAwait(false))
         await using (duties.ConfigureAwait(false))
         {
             renewal.Hold(agent.Certificate);
             renewal.Start();
-            _ = duties.Loop("agent certificate", stopping => FollowRootsAsync(answers, renewal, enrollment, stopping), beginsHere: true);
+            _ = duties.Loop("agent certificate", end => WatchRootsAsync(subscriptions, renewal, enrollment, end), beginsHere: true);
             await enrollment.RunAsync(() => renewal.Hold(agent.Certificate), cancellation).ConfigureAwait(false);
         }
     }
 
-    private async Task FollowRootsAsync(
-        WatchedAnswers answers, CertificateRenewal<AgentCertificate> renewal, Reenrollment enrollment, CancellationToken stopping)
+    private async Task WatchRootsAsync(
+        SubscriptionHub subscriptions, CertificateRenewal<AgentCertificate> renewal, Reenrollment enrollment, CancellationToken stopping)
     {
-        long index = 0;
-        int failures = 0;
+        var changed = new ChangeSignal();
+        using Subscriber<TrustedRoots> subscriber =
+            subscriptions.Subscribe(TrustedRoots.Topic with { Policy = SubscriptionPolicy.Enrollment }, "", changed.Raise);
         var pace = new LoopPace(time, stopping);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
-            DatacenterAnswer<TrustedRoots> answer =
-                (await answers.ReadAsync(TrustedRoots.Question, "", index, s_rootsWait, stopping).ConfigureAwait(false)).Answer;
-            if (answer.Value is not { } roots)
+            Task change = changed.Next;
+            if (subscriber.Latest.Match(unknown: null, current: static all => all, stale: static all => all, refused: null) is { } roots)
             {
-                await time.Delay(s_withoutRoots.After(++failures), stopping).ConfigureAwait(false);
-                continue;
+                _roots = roots;
+                enrollment.NoteMesh(roots.TrustDomain);
+                _firstRoots.TrySetResult();
+                renewal.Expect(roots.SigningKeyId, _times.AfterRootChange());
             }
 
-            index = answer.Index;
-            failures = 0;
-            _roots = roots;
-            enrollment.NoteMesh(roots.TrustDomain);
-            _firstRoots.TrySetResult();
-            renewal.Expect(roots.SigningKeyId, _times.AfterRootChange());
+            await change.WaitAsync(stopping).ConfigureAwait(false);
         }
     }
 

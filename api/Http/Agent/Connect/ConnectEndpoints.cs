@@ -6,6 +6,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Http.Agent.Connect;
 
@@ -27,9 +28,9 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
     private async ValueTask RootsAsync(ApiRequest request)
     {
-        WatchedRead<TrustedRoots> read = await mesh.Answers.ReadAsync(TrustedRoots.Question, "", request.ReadOptions.Index, WaitOf(request),
+        CachedRead<TrustedRoots> read = await mesh.Answers.ReadAsync(TrustedRoots.Topic, "", request.ReadOptions.Index, WaitOf(request),
             request.Aborted).ConfigureAwait(false);
-        if (read.Answer.Failure is not null)
+        if (read.Answer.Value is not { } roots)
         {
             await request.RespondErrorAsync(read.Answer.Status, read.Answer.Text).ConfigureAwait(false);
             return;
@@ -37,10 +38,9 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
         request.SetMetadata(read.Answer.Index, default, effectiveConsistency: false);
         request.SetCacheHeaders(read.IsCached ? read.Age : null);
-        // An answer that came as JSON is passed on without being parsed.
-        await request.RespondJsonAsync(read.Answer.Body.IsEmpty && read.Answer.Value?.Authority is { } authority
+        await request.RespondJsonAsync(roots.Authority is { } authority
             ? json => AuthorityJson.Write(json, authority, authority.ActiveRoot!)
-            : json => json.Raw(read.Answer.Body.Span)).ConfigureAwait(false);
+            : json => json.Raw(roots.Json.Span)).ConfigureAwait(false);
     }
 
     private async ValueTask LeafAsync(ApiRequest request)
@@ -54,7 +54,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
         // The answer has a private key, so every reader needs the right, not only the one for whom the certificate is signed.
         request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));
-        WatchedRead<LeafCertificate> read = await mesh.Leaves
+        CachedRead<LeafCertificate> read = await mesh.Leaves
             .ReadAsync(service, request.Token, request.ReadOptions.Index, WaitOf(request), request.Aborted).ConfigureAwait(false);
         if (read.Answer.Value is not { } leaf)
         {
@@ -71,7 +71,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
     /// <summary>Reads from the cache wait longer than others unless the client says how long.</summary>
     private static TimeSpan WaitOf(ApiRequest request)
     {
-        TimeSpan wait = request.Query.HasValue("wait") ? request.ReadOptions.Wait : WatchedAnswers.MaxWait;
+        TimeSpan wait = request.Query.HasValue("wait") ? request.ReadOptions.Wait : ResponseCache.MaxWait;
         return wait + request.Services.NextJitter(wait);
     }
 

@@ -2,21 +2,23 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
+using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Topics;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>Whether one service may open a connection to another, or why that is unknown.</summary>
 /// <param name="Decision">The decision; null without the intentions.</param>
 /// <param name="Read">The intentions, or the error.</param>
-public readonly record struct ConnectionDecision(IntentionDecision? Decision, WatchedRead<InboundIntentions> Read);
+public readonly record struct ConnectionDecision(IntentionDecision? Decision, CachedRead<InboundIntentions> Read);
 
 /// <summary>Decides about connections to the services of this agent, by intentions that the agent keeps current (mesh 1.7). Thread-safe.</summary>
 /// <param name="answers">Keeps the intentions.</param>
 /// <param name="otherwise">The decision without a matching intention.</param>
-public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecision otherwise)
+public sealed class ConnectionDecisions(ResponseCache answers, IntentionDecision otherwise)
 {
     /// <summary>Asks for the trust domains of all peers with the intentions, so that one wait keeps both current.</summary>
     public const string PeerDomainsParameter = "peer-domains";
@@ -36,8 +38,13 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
     public async ValueTask<ConnectionDecision> DecideAsync(SpiffeId source, string target, string token, CancellationToken cancellation)
     {
         string path = $"/v1/connect/intentions/match?by=destination&name={Uri.EscapeDataString(target)}&{PeerDomainsParameter}";
-        WatchedQuestion<InboundIntentions> question = new(path, new ViewTopic(ViewKind.Intentions, target), AnswerOf, ReadMatches);
-        WatchedRead<InboundIntentions> read = await answers.ReadAsync(question, token, 0, default, cancellation).ConfigureAwait(false);
+        var topic = new Topic<InboundIntentions>(path, SubscriptionPolicy.Cache)
+        {
+            View = new(ViewKind.Intentions, target),
+            FromState = AnswerOf,
+            FromBody = ReadMatches,
+        };
+        CachedRead<InboundIntentions> read = await answers.ReadAsync(topic, token, 0, default, cancellation).ConfigureAwait(false);
         if (read.Answer.Value is not { } matches)
             return new ConnectionDecision(null, read);
         return new ConnectionDecision(matches.PeerDomains.Contains(source.TrustDomain) ? s_fromPeer : IntentionMatches.Decide(matches.Intentions, source.Name, otherwise), read);

@@ -4,6 +4,7 @@ using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Mesh.Local;
@@ -23,7 +24,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     private readonly SemaphoreSlim _turns = new(MaxRequests);
     private readonly Duties _duties;
     private readonly LogPace _pace = new(1);
-    private readonly WatchedAnswers _answers;
+    private readonly ResponseCache _answers;
     private readonly LeafRequests _requests;
     private readonly string _datacenter;
     private readonly RenewalTimes _times;
@@ -39,7 +40,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <param name="time">Clock.</param>
     /// <param name="random">Spreads renewals. Only used here.</param>
     /// <param name="log">Log.</param>
-    public LeafCertificates(DatacenterCall ask, WatchedAnswers answers, string datacenter, TimeProvider time, Random random, ILogger log)
+    public LeafCertificates(DatacenterCall ask, ResponseCache answers, string datacenter, TimeProvider time, Random random, ILogger log)
     {
         _duties = new Duties(time);
         (_answers, _time, _log) = (answers, time, log);
@@ -70,10 +71,10 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <param name="wait">Maximum wait.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="TooManyWaitersException">All certificates that may be kept have readers.</exception>
-    public async ValueTask<WatchedRead<LeafCertificate>> ReadAsync(
+    public async ValueTask<CachedRead<LeafCertificate>> ReadAsync(
         string service, string token, long index, TimeSpan wait, CancellationToken cancellation)
     {
-        WatchedRead<TrustedRoots> roots = await RootsAsync(0, cancellation).ConfigureAwait(false);
+        CachedRead<TrustedRoots> roots = await RootsAsync(0, cancellation).ConfigureAwait(false);
         if (roots.Answer.Value is not { } trusted)
             return new(new(roots.Answer.Failure!), false, TimeSpan.Zero);
         ManagedLeaf leaf = BeginRead(service, token);
@@ -108,8 +109,8 @@ public sealed class LeafCertificates : IAsyncDisposable
             await leaf.Renewal.DisposeAsync().ConfigureAwait(false);
     }
 
-    private ValueTask<WatchedRead<TrustedRoots>> RootsAsync(long index, CancellationToken cancellation) =>
-        _answers.ReadAsync(TrustedRoots.Question, "", index, WatchedAnswers.MaxWait, cancellation);
+    private ValueTask<CachedRead<TrustedRoots>> RootsAsync(long index, CancellationToken cancellation) =>
+        _answers.ReadAsync(TrustedRoots.Topic, "", index, ResponseCache.MaxWait, cancellation);
 
     private ManagedLeaf BeginRead(string service, string token)
     {
@@ -169,7 +170,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (leaf.IsUnused && _time.GetElapsedTime(0) - leaf.LastRead >= WatchedAnswers.IdleTime)
+            if (leaf.IsUnused && _time.GetElapsedTime(0) - leaf.LastRead >= ResponseCache.IdleTime)
                 Drop(leaf);
         }
     }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Mesh.Local;
@@ -19,13 +20,13 @@ public sealed class LocalMesh : IAsyncDisposable
     public LocalMesh(DatacenterCall ask, string datacenter, IntentionDecision withoutIntention, TimeProvider time, int seed, ILogger log,
         ITopicSource? topics = null)
     {
-        Answers = new WatchedAnswers(ask, time, new Random(seed), log) { Topics = topics };
-        Leaves = new LeafCertificates(ask, Answers, datacenter, time, new Random(seed + 1), log);
+        Answers = new ResponseCache(ask, time, log, topics);
+        Leaves = new LeafCertificates(ask, Answers, datacenter, time, new Random(seed), log);
         Decisions = new ConnectionDecisions(Answers, withoutIntention);
     }
 
     /// <summary>Answers of the datacenter that the agent keeps current.</summary>
-    public WatchedAnswers Answers { get; }
+    public ResponseCache Answers { get; }
 
     /// <summary>Certificates of the services.</summary>
     public LeafCertificates Leaves { get; }

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Praetor.Core;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Runtime.Mesh.Local;
 
@@ -23,8 +25,22 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IRead
         root.CertificateAuthority is { ActiveRoot: not null } all ? new(Of(all), all.RootsIndex) : new(new DatacenterFailure(NotReady)),
         Read);
 
-    /// <summary>Has the whole list; null if that came as JSON.</summary>
+    /// <summary>The list is public. A subscription outlasts its last proxy, so that one which reconnects in an outage still gets it.</summary>
+    public static readonly Topic<TrustedRoots> Topic = new(Path, SubscriptionPolicy.LastGood)
+    {
+        View = new(ViewKind.Roots, ""),
+        FromState = static root =>
+            root.CertificateAuthority is { ActiveRoot: not null } all ? new(Of(all), all.RootsIndex) : new(new DatacenterFailure(NotReady)),
+        FromBody = Read,
+        Sharing = Sharing.Public,
+        Lingers = true,
+    };
+
+    /// <summary>Has the whole list; null if that came as <see cref="Json"/>.</summary>
     public CertificateAuthority? Authority { get; private init; }
+
+    /// <summary>The whole list as a server has sent it; otherwise empty.</summary>
+    public ReadOnlyMemory<byte> Json { get; private init; }
 
     private static TrustedRoots Read(ReadOnlyMemory<byte> answer)
     {
@@ -32,7 +48,10 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IRead
         JsonElement.ArrayEnumerator roots = json.RootElement.GetProperty("Roots").EnumerateArray();
         JsonElement active = roots.First(static root => root.GetProperty("Active").GetBoolean());
         return new(json.RootElement.GetProperty(nameof(TrustDomain)).GetString()!, active.GetProperty("SigningKeyID").GetString()!,
-            [.. roots.Select(static root => root.TryGetProperty("RootCert", out JsonElement pem) ? pem.GetString()! : "")]);
+            [.. roots.Select(static root => root.TryGetProperty("RootCert", out JsonElement pem) ? pem.GetString()! : "")])
+        {
+            Json = answer,
+        };
     }
 
     private static TrustedRoots Of(CertificateAuthority all) =>

@@ -5,6 +5,7 @@ using Praetor.Core;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Telemetry;
 using Praetor.Tests.Support;
 
@@ -28,8 +29,8 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     [Fact]
     public async Task The_first_reader_has_a_certificate_signed_and_others_share_it()
     {
-        WatchedRead<LeafCertificate> first = await ReadAsync("web", "t1");
-        WatchedRead<LeafCertificate> second = await ReadAsync("web", "t2");
+        CachedRead<LeafCertificate> first = await ReadAsync("web", "t1");
+        CachedRead<LeafCertificate> second = await ReadAsync("web", "t2");
 
         Assert.False(first.IsCached);
         Assert.True(second.IsCached);
@@ -58,7 +59,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     [Fact]
     public async Task Readers_that_come_together_cause_one_request()
     {
-        WatchedRead<LeafCertificate>[] all = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Task.Run(() => ReadAsync("web"))));
+        CachedRead<LeafCertificate>[] all = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Task.Run(() => ReadAsync("web"))));
 
         Assert.Single(all.Select(static read => read.Answer.Value).Distinct());
         Assert.Single(_datacenter.Signed);
@@ -68,7 +69,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     public async Task A_certificate_is_renewed_between_60_and_90_percent_of_its_lifetime()
     {
         LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
-        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+        Task<CachedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
 
         _time.Advance(_datacenter.Lifetime * 0.59);
         Assert.False(waiting.IsCompleted);
@@ -85,7 +86,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     {
         _datacenter.Ahead = TimeSpan.FromDays(1);
         LeafCertificate early = (await ReadAsync("web")).Answer.Value!;
-        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: early.Index);
+        Task<CachedRead<LeafCertificate>> waiting = ReadAsync("web", index: early.Index);
         _datacenter.Ahead = TimeSpan.Zero;
 
         _time.Advance(TimeSpan.FromSeconds(1));
@@ -122,7 +123,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     public async Task A_waiting_reader_gets_a_new_certificate_within_a_minute_after_a_suspend()
     {
         LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
-        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+        Task<CachedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
         _time.StepWallClock(TimeSpan.FromDays(4));
 
         _time.Advance(TimeSpan.FromMinutes(1));
@@ -137,7 +138,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
         _time.StepWallClock(TimeSpan.FromDays(4));
 
-        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+        Task<CachedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
 
         await UntilAsync(() => waiting.IsCompleted);
         Assert.True((await waiting).Answer.Value!.ValidBefore > _time.GetUtcNow());
@@ -158,7 +159,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     public async Task After_a_change_of_the_root_a_waiting_reader_gets_a_new_certificate_within_30_seconds()
     {
         LeafCertificate first = (await ReadAsync("web")).Answer.Value!;
-        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+        Task<CachedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
 
         _datacenter.Rotate();
         await UntilAsync(() => TimersWithin(30) == 1);
@@ -174,7 +175,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         await ReadAsync("web");
         _datacenter.Rotate();
 
-        WatchedRead<LeafCertificate> read = await ReadAsync("web");
+        CachedRead<LeafCertificate> read = await ReadAsync("web");
         // The agent itself hears of the change a moment later.
         while (read.Answer.Value!.SigningKeyId != _datacenter.SigningKeyId)
             read = await ReadAsync("web");
@@ -205,7 +206,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         await UntilAsync(() => Volatile.Read(ref refusals) > 0);
 
         Assert.Same(first, (await ReadAsync("web")).Answer.Value);
-        Task<WatchedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
+        Task<CachedRead<LeafCertificate>> waiting = ReadAsync("web", index: first.Index);
         // Attempts also run while the clock advances, so their number up to here varies.
         Volatile.Write(ref lastRefused, Volatile.Read(ref refusals) + 1);
         await UntilAsync(() =>
@@ -268,7 +269,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
                 ? throw new OperationCanceledException("planted")
                 : _datacenter.AskAsync(request, cancellation);
         await using var mesh = new LocalMesh(AskAsync, "dc1", IntentionDecision.Default("", true), _time, seed: 1, NullLogger.Instance);
-        ValueTask<WatchedRead<LeafCertificate>> ReadAsync() =>
+        ValueTask<CachedRead<LeafCertificate>> ReadAsync() =>
             mesh.Leaves.ReadAsync("web", "t", 0, default, TestContext.Current.CancellationToken);
 
         Assert.Null((await ReadAsync()).Answer.Value);
@@ -300,7 +301,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         Assert.InRange(perSecond.Max(), 20, 60);
     }
 
-    private Task<WatchedRead<LeafCertificate>> ReadAsync(string service, string token = "t", long index = 0) =>
+    private Task<CachedRead<LeafCertificate>> ReadAsync(string service, string token = "t", long index = 0) =>
         _mesh.Leaves.ReadAsync(service, token, index, TimeSpan.FromDays(30), TestContext.Current.CancellationToken).AsTask();
 
     private LocalMesh MeshOf(SigningDatacenter datacenter) => new(datacenter.AskAsync, "dc1", IntentionDecision.Default("", aclAllows: true), _time, seed: 1, NullLogger.Instance);

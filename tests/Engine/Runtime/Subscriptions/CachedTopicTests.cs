@@ -4,25 +4,32 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
+using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
+using Praetor.Tests.Runtime.Datacenters;
 using Praetor.Tests.Support;
 
-namespace Praetor.Tests.Runtime.Datacenters;
+namespace Praetor.Tests.Runtime.Subscriptions;
 
 /// <summary>Answers that the agent keeps current by following a topic.</summary>
-public sealed class WatchedTopicTests : IAsyncDisposable
+public sealed class CachedTopicTests : IAsyncDisposable
 {
-    private static readonly WatchedQuestion<string> s_question = new("/v1/x", new(ViewKind.Roots, ""),
-        static root => new("of the topic", ((Topic)root.Computed!).Index), static body => Encoding.UTF8.GetString(body.Span));
+    private static readonly Topic<string> s_question = new("/v1/x", SubscriptionPolicy.Cache)
+    {
+        View = new(ViewKind.Roots, ""),
+        FromState = static root => new("of the topic", ((Topic)root.Computed!).Index),
+        FromBody = static body => Encoding.UTF8.GetString(body.Span),
+    };
 
     private readonly ManualTime _time = new();
     private readonly AskedDatacenter _datacenter = new();
     private readonly Topic _topic = new();
-    private readonly WatchedAnswers _answers;
+    private readonly ResponseCache _answers;
 
-    public WatchedTopicTests() => _answers = new(_datacenter.AskAsync, _time, new Random(1), NullLogger.Instance) { Topics = _topic };
+    public CachedTopicTests() => _answers = new(_datacenter.AskAsync, _time, NullLogger.Instance, _topic);
 
     public ValueTask DisposeAsync() => _answers.DisposeAsync();
 
@@ -38,6 +45,7 @@ public sealed class WatchedTopicTests : IAsyncDisposable
     public async Task Without_a_leader_the_last_answer_stays_while_a_query_looks_for_one()
     {
         await ReadAsync();
+        _time.Advance(TimeSpan.FromSeconds(1));
         _topic.IsCurrent = false;
         _topic.Change(7);
         AskedRequest asked = await _datacenter.NextAsync();
@@ -49,6 +57,7 @@ public sealed class WatchedTopicTests : IAsyncDisposable
     public async Task A_token_that_loses_its_rights_gets_the_refusal_of_a_server()
     {
         await ReadAsync();
+        _time.Advance(TimeSpan.FromSeconds(1));
         Task<DatacenterAnswer<string>> waiting = ReadAsync(index: 7);
         _topic.IsOpen = false;
         _topic.Change(7);
@@ -63,10 +72,12 @@ public sealed class WatchedTopicTests : IAsyncDisposable
         Task<DatacenterAnswer<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Reply(200, 5, "five");
         AskedRequest blocking = await _datacenter.NextAsync();
-        Assert.Equal(("five", WatchedAnswers.MaxWait), ((await first).Value, blocking.Wait));
+        Assert.Equal(("five", ResponseCache.MaxWait), ((await first).Value, blocking.Wait));
         _topic.IsOpen = true;
-        blocking.Reply(200, 6, "six");
-        Assert.Equal("of the topic", (await ReadAsync(index: 6)).Value);
+        while (!_time.TimesLeft.Any(static left => left < TimeSpan.FromSeconds(2)))
+            await Task.Delay(1, TestContext.Current.CancellationToken);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal("of the topic", (await ReadAsync(index: 5)).Value);
     }
 
     private async Task<DatacenterAnswer<string>> ReadAsync(long index = 0) =>

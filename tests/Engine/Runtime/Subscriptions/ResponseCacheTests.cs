@@ -1,26 +1,30 @@
+using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Core.Memory;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
+using Praetor.Tests.Runtime.Datacenters;
 using Praetor.Tests.Support;
 
-namespace Praetor.Tests.Runtime.Datacenters;
+namespace Praetor.Tests.Runtime.Subscriptions;
 
 /// <summary>Answers that the agent keeps current by blocking queries (http-core 3).</summary>
-public sealed class WatchedAnswersTests : IAsyncDisposable
+public sealed class ResponseCacheTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();
     private readonly AskedDatacenter _datacenter = new();
-    private readonly WatchedAnswers _answers;
+    private readonly ResponseCache _answers;
 
-    public WatchedAnswersTests() => _answers = new WatchedAnswers(_datacenter.AskAsync, _time, new Random(1), NullLogger.Instance);
+    public ResponseCacheTests() => _answers = new ResponseCache(_datacenter.AskAsync, _time, NullLogger.Instance);
 
     public ValueTask DisposeAsync() => _answers.DisposeAsync();
 
     [Fact]
     public async Task The_first_read_asks_and_later_ones_are_answered_from_the_cache()
     {
-        Task<WatchedRead<string>> first = ReadAsync();
+        Task<CachedRead<string>> first = ReadAsync();
         AskedRequest asked = await _datacenter.NextAsync();
         Assert.Equal(("/v1/x?a=b", "t", TimeSpan.Zero), (asked.Target, asked.Token, asked.Wait));
         asked.Reply(200, 7, "seven");
@@ -35,7 +39,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_read_with_the_current_index_waits_for_the_next_answer()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
+        Task<CachedRead<string>> waiting = ReadAsync(index: 7);
         Assert.False(waiting.IsCompleted);
 
         (await _datacenter.NextAsync()).Reply(200, 9, "nine");
@@ -47,7 +51,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_read_without_a_change_ends_with_the_same_answer()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
+        Task<CachedRead<string>> waiting = ReadAsync(index: 7);
 
         _time.Advance(TimeSpan.FromMinutes(1));
 
@@ -59,7 +63,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     [InlineData(403, "Permission denied")]
     public async Task An_error_is_the_answer_once_and_the_next_read_asks_again(int status, string text)
     {
-        Task<WatchedRead<string>> first = ReadAsync();
+        Task<CachedRead<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Reply(status, 0, text);
         DatacenterAnswer refused = (await first).Answer;
         Assert.Equal((status, text), (refused.Status, refused.Text));
@@ -70,7 +74,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     [Fact]
     public async Task Without_servers_the_first_read_fails_with_their_error()
     {
-        Task<WatchedRead<string>> first = ReadAsync();
+        Task<CachedRead<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Fail("No known Consul servers");
 
         DatacenterAnswer refused = (await first).Answer;
@@ -87,7 +91,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromMinutes(2));
         Assert.Equal(("seven", 7, true, TimeSpan.FromMinutes(2)), Shown(await ReadAsync()));
 
-        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
+        Task<CachedRead<string>> waiting = ReadAsync(index: 7);
         (await _datacenter.NextAsync()).Reply(200, 8, "eight");
         Assert.Equal(("eight", 8, true, TimeSpan.Zero), Shown(await waiting));
     }
@@ -96,7 +100,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_token_that_loses_its_rights_loses_the_answer()
     {
         await StoreAsync(7, "seven");
-        Task<WatchedRead<string>> waiting = ReadAsync(index: 7);
+        Task<CachedRead<string>> waiting = ReadAsync(index: 7);
 
         (await _datacenter.NextAsync()).Reply(403, 0, "ACL not found");
 
@@ -109,7 +113,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     {
         await StoreAsync(7, "seven");
         await _datacenter.NextAsync();
-        Task<WatchedRead<string>> other = ReadAsync(token: "other");
+        Task<CachedRead<string>> other = ReadAsync(token: "other");
         AskedRequest asked = await _datacenter.NextAsync();
         Assert.Equal(("/v1/x?a=b", "other"), (asked.Target, asked.Token));
         asked.Reply(403, 0, "Permission denied");
@@ -120,13 +124,10 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task An_answer_without_readers_is_dropped_after_three_days()
     {
         await StoreAsync(7, "seven");
-        AskedRequest refresh = await _datacenter.NextAsync();
-        _time.Advance(TimeSpan.FromHours(72));
-        refresh.Reply(200, 8, "eight");
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (_answers.Count > 0)
-            await Task.Delay(1, limit.Token);
+        _time.Advance(TimeSpan.FromHours(72));
+
+        Assert.Equal(0, _answers.Count);
     }
 
     [Theory]
@@ -140,7 +141,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
             return new DatacenterAnswer(200, 1, new byte[bodyBytes]);
         }
 
-        await using var answers = new WatchedAnswers(AskAsync, _time, new Random(1), NullLogger.Instance) { MaxBytes = 1_000_000 };
+        await using var answers = new ResponseCache(AskAsync, _time, NullLogger.Instance) { MaxBytes = 1_000_000 };
         for (int i = 0; i < 10; i++)
             await answers.ReadAsync(Question($"/v1/{i}"), new string('t', tokenLength), 0, default, TestContext.Current.CancellationToken);
 
@@ -151,11 +152,11 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task A_full_heap_leaves_the_answers_their_least_room()
     {
         var ledger = new MemoryLedger(new HostShape(64 << 20));
-        await using var answers = new WatchedAnswers(async (request, stopping) =>
+        await using var answers = new ResponseCache(async (request, stopping) =>
         {
             await Task.Delay(request.Wait, _time, stopping);
             return new DatacenterAnswer(200, 1, new byte[300_000]);
-        }, _time, new Random(1), NullLogger.Instance)
+        }, _time, NullLogger.Instance)
         { Ledger = ledger };
         for (int i = 0; i < 10; i++)
             await answers.ReadAsync(Question($"/v1/{i}"), "", 0, default, TestContext.Current.CancellationToken);
@@ -170,45 +171,45 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
     public async Task The_least_recently_read_answer_makes_room_for_a_new_one()
     {
         int asked = 0;
-        await using var answers = new WatchedAnswers(async (request, cancellation) =>
+        await using var answers = new ResponseCache(async (request, cancellation) =>
         {
             if (request.Wait > TimeSpan.Zero)
                 await Task.Delay(Timeout.Infinite, cancellation);
             Interlocked.Increment(ref asked);
             return new DatacenterAnswer(200, 1, default);
-        }, _time, new Random(1), NullLogger.Instance);
-        for (int number = 0; number <= WatchedAnswers.MaxAnswers; number++)
+        }, _time, NullLogger.Instance);
+        for (int number = 0; number <= ResponseCache.MaxEntries; number++)
         {
             await answers.ReadAsync(Question($"/v1/{number}"), "", 0, default, default);
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
-        Assert.Equal(WatchedAnswers.MaxAnswers, answers.Count);
+        Assert.Equal(ResponseCache.MaxEntries, answers.Count);
         Assert.True((await answers.ReadAsync(Question("/v1/1"), "", 0, default, default)).IsCached);
         Assert.False((await answers.ReadAsync(Question("/v1/0"), "", 0, default, default)).IsCached);
-        Assert.Equal(WatchedAnswers.MaxAnswers + 2, asked);
+        Assert.Equal(ResponseCache.MaxEntries + 2, asked);
     }
 
-    private static (string Body, long Index, bool IsCached, TimeSpan Age) Shown(WatchedRead<string> read) =>
-        (read.Answer.Text, read.Answer.Index, read.IsCached, read.Age);
+    private static (string Body, long Index, bool IsCached, TimeSpan Age) Shown(CachedRead<string> read) =>
+        (read.Answer.Value!, read.Answer.Index, read.IsCached, read.Age);
 
-    private static WatchedQuestion<string> Question(string target) =>
-        new(target, null, static _ => throw new InvalidOperationException("it has no topic"), static _ => "");
+    private static Topic<string> Question(string target) =>
+        new(target, SubscriptionPolicy.Cache) { FromBody = static body => Encoding.UTF8.GetString(body.Span) };
 
-    private Task<WatchedRead<string>> ReadAsync(long index = 0, string token = "t") =>
+    private Task<CachedRead<string>> ReadAsync(long index = 0, string token = "t") =>
         _answers.ReadAsync(Question("/v1/x?a=b"), token, index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken).AsTask();
 
     private async Task StoreAsync(long index, string body)
     {
-        Task<WatchedRead<string>> first = ReadAsync();
+        Task<CachedRead<string>> first = ReadAsync();
         (await _datacenter.NextAsync()).Reply(200, index, body);
-        Assert.Equal(body, (await first).Answer.Text);
+        Assert.Equal(body, (await first).Answer.Value);
     }
 
     private async Task UntilItPausesAsync()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (_time.ActiveTimers == 0)
+        while (!_time.TimesLeft.Any(static left => left < TimeSpan.FromSeconds(2)))
             await Task.Delay(1, limit.Token);
     }
 }
