@@ -99,11 +99,8 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         var leave = new GracefulLeave(context, datacenter, proxies);
         var reload = new ConfigReload(context, certificates, services, watches);
         AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
-        if (agent.Mesh is { } mesh)
-        {
-            var defaults = new CentralExposures(mesh.Answers);
-            context.Keep(await services.Agent.FollowCentralDefaultsAsync(defaults, cancellation).ConfigureAwait(false));
-        }
+        if (agent.Mesh is not null)
+            context.Keep(await services.Agent.FollowCentralDefaultsAsync(datacenter.Subscriptions, cancellation).ConfigureAwait(false));
 
         AccessJudge judge = ProxyJudge.Of(context, datacenter, services.Agent);
         HttpApi http = _http = HttpApi.Start(context, certificates, datacenter, agent, events,

@@ -21,6 +21,7 @@ using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting;
@@ -51,6 +52,7 @@ internal sealed class ClientAgent : IDatacenter
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
         Topics = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
+        Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
         Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
@@ -77,6 +79,8 @@ internal sealed class ClientAgent : IDatacenter
     public ICallerResolver? Callers => _callers;
 
     public ITopicSource? Topics { get; }
+
+    public SubscriptionHub Subscriptions { get; }
 
     public SharedFollowers Followers { get; }
 

@@ -13,6 +13,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting;
@@ -37,6 +38,9 @@ internal interface IDatacenter
 
     /// <summary>Follows topics; null on a client agent without views.</summary>
     ITopicSource? Topics { get; }
+
+    /// <summary>Runs the subscriptions of all proxies and gRPC programs at this agent.</summary>
+    SubscriptionHub Subscriptions { get; }
 
     /// <summary>Follows the inputs of all proxies and gRPC programs at this agent.</summary>
     SharedFollowers Followers { get; }

@@ -27,6 +27,7 @@ using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Peering;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Views;
 using Praetor.Transport.Rpc;
@@ -66,6 +67,7 @@ internal sealed class ServerAgent : IDatacenter
         (_context, _server, _tokens, _directory, _callee, Pools) = (context, server, tokens, directory, callee, pools);
         Calls = calls;
         Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
+        Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
         Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
@@ -112,6 +114,8 @@ internal sealed class ServerAgent : IDatacenter
     public ICallerResolver? Callers => _tokens.Callers;
 
     public ITopicSource? Topics { get; }
+
+    public SubscriptionHub Subscriptions { get; }
 
     public SharedFollowers Followers { get; }
 

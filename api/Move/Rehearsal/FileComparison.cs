@@ -23,7 +23,7 @@ internal sealed record LocalSetup(AgentOptions Node, CheckRunnerOptions Checks, 
     /// <summary>The same after the agent has read the central defaults of its proxies from a datacenter.</summary>
     public Task<LocalSnapshot?> LoadAsync(MemoryAgentStore store, DatacenterCall datacenter, CancellationToken cancellation)
     {
-        Task<CentralExposure?> AskAsync(LocalService proxy) => CentralExposures.AskAsync(
+        Task<CentralExposure?> AskAsync(LocalService proxy) => CentralExposure.ReadAsync(
             datacenter, proxy.Record.Proxy!.DestinationServiceName, Tokens.OfRegistration(proxy.Token, proxy.Source), cancellation);
 
         return TrialRegistration.LoadAsync(Node, Checks, Definitions, store, AskAsync);

@@ -1,3 +1,9 @@
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
+
 namespace Praetor.Runtime.Agent;
 
 /// <summary>What proxy-defaults and service-defaults say that the sidecars of a service expose (mesh 6). Immutable.</summary>
@@ -5,20 +11,35 @@ namespace Praetor.Runtime.Agent;
 /// <param name="PathPorts">The listener ports of their <c>Expose.Paths</c>.</param>
 public sealed record CentralExposure(bool ExposesChecks, IReadOnlyList<int> PathPorts)
 {
+    /// <summary>Returns the topic of a service's defaults. A name that a filter cannot quote is looked up among all entries.</summary>
+    public static Topic<ConfigEntry[]> TopicOf(string service) =>
+        ReceivedEntries.TopicOf(ServiceDefaults.Description, service.AsSpan().ContainsAny('"', '\\') ? null : [service]);
+
+    /// <summary>Returns what the entries of that topic and of <see cref="ReceivedEntries.OfAllProxies"/> say.</summary>
+    public static CentralExposure Of(string service, ConfigEntry[] entries)
+    {
+        var proxy = new ServiceProxy { DestinationServiceName = service };
+        var bare = new ServiceRecord { Name = service, Kind = ServiceKinds.ConnectProxy, Proxy = proxy };
+        ServiceProxy merged = CentralConfig.Merge(bare, new ReceivedEntries(entries)).Proxy!;
+        return new(merged.ExposeChecks, [.. (merged.ExposePaths ?? []).Select(static path => path.ListenerPort)]);
+    }
+
+    /// <summary>Reads both topics once. Returns null if a request fails.</summary>
+    public static async Task<CentralExposure?> ReadAsync(DatacenterCall send, string service, string token, CancellationToken cancellation)
+    {
+        async Task<ConfigEntry[]?> ReadAsync(Topic<ConfigEntry[]> topic) =>
+            (await send(topic.Request() with { Token = token }, cancellation).ConfigureAwait(false)).As(topic.FromBody!).Value;
+
+        Task<ConfigEntry[]?[]> both = Task.WhenAll(ReadAsync(ReceivedEntries.OfAllProxies), ReadAsync(TopicOf(service)));
+        await ((Task)both).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return both.IsCompletedSuccessfully && await both.ConfigureAwait(false) is [{ } general, { } own]
+            ? Of(service, [.. general, .. own])
+            : null;
+    }
+
     /// <inheritdoc/>
     public bool Equals(CentralExposure? other) => ExposesChecks == other?.ExposesChecks && PathPorts.SequenceEqual(other.PathPorts);
 
     /// <inheritdoc/>
     public override int GetHashCode() => PathPorts.Count;
-}
-
-/// <summary>The way to the central defaults of the datacenter. Thread-safe.</summary>
-public interface ICentralDefaults
-{
-    /// <summary>Returns what the defaults say about a service; null if the datacenter does not answer, or refuses the token.</summary>
-    /// <param name="service">Name of the service.</param>
-    /// <param name="token">The token whose rights apply. Secret.</param>
-    /// <param name="known">If it is set, the call waits for another answer, but not for ever.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    Task<CentralExposure?> ReadAsync(string service, string token, CentralExposure? known, CancellationToken cancellation);
 }

@@ -7,6 +7,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Store;
 using Praetor.Runtime.Agent.Sync;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Runtime.Agent;
 
@@ -58,7 +59,7 @@ public sealed class LocalAgent : IAsyncDisposable
     private readonly CriticalReaper _reaper;
     private readonly SemaphoreSlim _changes = new(1, 1);
     private readonly Random _jitter;
-    private CentralFollowers? _central;
+    private CentralSubscriptions? _central;
     private volatile HashSet<string> _frozenServices = [];
     private volatile bool _hasStarted;
     private int _disposing;
@@ -121,11 +122,11 @@ public sealed class LocalAgent : IAsyncDisposable
     }
 
     /// <summary>Lets central defaults decide which checks are exposed (mesh 6), until the result is disposed. Call it once.</summary>
-    public async Task<IAsyncDisposable> FollowCentralDefaultsAsync(ICentralDefaults source, CancellationToken cancellation)
+    public async Task<IAsyncDisposable> FollowCentralDefaultsAsync(SubscriptionHub hub, CancellationToken cancellation)
     {
         using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
         {
-            _central = new CentralFollowers(this, _parts, source);
+            _central = new CentralSubscriptions(this, _parts, hub);
             _registry.ServiceTouched = _central.Update;
             foreach (string id in Snapshot.Services.Keys)
                 _central.Update(id);

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Praetor.Core.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -5,6 +6,8 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Store;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Support;
 using static Praetor.Tests.Agent.KeptPortTests;
 
@@ -311,7 +314,7 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
     {
         AgentHarness agent = await StartAsync();
         await agent.RegisterAsync(Plain("zinc"));
-        await agent.UntilAsync(() => _defaults.Waiting == 1);
+        await agent.UntilAsync(() => _defaults.Waiting == 2);
 
         await agent.Agent.DeregisterCheckAsync("zinc", CancellationToken.None);
 
@@ -363,7 +366,9 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         var checks = new CheckRunnerOptions { Probes = spec => new ScriptedProbe(spec.ProxyHttp.Length > 0 ? proxyAnswer : "pass") };
         AgentHarness agent = await AgentHarness.StartAsync(options, files, catalog, store: store, checks: checks, callers: callers);
         _running.Push(agent);
-        _running.Push(await agent.Agent.FollowCentralDefaultsAsync(_defaults, CancellationToken.None));
+        var hub = new SubscriptionHub(_defaults.SendAsync, agent.Time);
+        _running.Push(hub);
+        _running.Push(await agent.Agent.FollowCentralDefaultsAsync(hub, CancellationToken.None));
         return agent;
     }
 
@@ -388,32 +393,34 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
             secret == token ? throw new IOException("no server answers") : new(Caller.None);
     }
 
-    /// <summary>The same defaults for all services; null while no server answers.</summary>
-    private sealed class Defaults : ICentralDefaults
+    /// <summary>Serves one proxy-defaults entry for all services, and no service-defaults. Null stands for an outage.</summary>
+    private sealed class Defaults
     {
         private readonly ChangeSignal _changed = new();
         private volatile CentralExposure? _now = s_on;
+        private int _index = 1;
         private int _waiting;
 
         public int Reads { get; private set; }
 
-        /// <summary>The reads that wait for a change.</summary>
+        /// <summary>The requests that wait for a change.</summary>
         public int Waiting => Volatile.Read(ref _waiting);
 
-        /// <summary>A first read waits, too.</summary>
+        /// <summary>A first request waits, too.</summary>
         public bool Stalls { get; set; }
 
         public void Set(CentralExposure? now)
         {
             _now = now;
+            Interlocked.Increment(ref _index);
             _changed.Raise();
         }
 
-        public async Task<CentralExposure?> ReadAsync(string service, string token, CentralExposure? known, CancellationToken cancellation)
+        public async ValueTask<DatacenterAnswer> SendAsync(DatacenterRequest request, CancellationToken cancellation)
         {
             Reads++;
             Task change = _changed.Next;
-            if (Stalls || (known is not null && known == _now))
+            if (Stalls || request.Target.Contains($"index={Volatile.Read(ref _index)}&", StringComparison.Ordinal))
             {
                 Interlocked.Increment(ref _waiting);
                 await change.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -421,7 +428,13 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
                 cancellation.ThrowIfCancellationRequested();
             }
 
-            return _now;
+            int index = Volatile.Read(ref _index);
+            if (_now is not { } now)
+                return DatacenterAnswer.Failed("No known Consul servers");
+            var paths = now.PathPorts.Select(static port => new { ListenerPort = port, Path = "/metrics", LocalPathPort = 80 });
+            object entry = new { Kind = "proxy-defaults", Name = "global", Expose = new { Checks = now.ExposesChecks, Paths = paths } };
+            object[] entries = request.Resource.Contains("proxy-defaults", StringComparison.Ordinal) ? [entry] : [];
+            return new(200, index, JsonSerializer.SerializeToUtf8Bytes(entries));
         }
     }
 }
