@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Api.MeshTopics;
 using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
@@ -86,7 +88,9 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
     private Followed<FoundInstances> Health(WantedInstances wanted) => inputs.Get(
         $"instances of {wanted.Service} in {wanted.Datacenter}",
         wanted.ToString(),
-        wanted.Follow(follow, static all => new FoundInstances(all, [])));
+        wanted.TopicOf(SubscriptionPolicy.Instances, static all => new FoundInstances(all, [])) is var topic
+            ? follow.Topic<FoundInstances>(new(topic.Path, topic.View, topic.FromState!, topic.FromBody!) { Datacenter = topic.Datacenter })
+            : null!);
 
     private static string[] ReadNames(ReadOnlyMemory<byte> answer)
     {

@@ -58,6 +58,7 @@ public class RoomOrderTests
         ("api", "Config"),
         ("api", "Logging Watches"),
         ("api", "Proxy"),
+        ("api", "MeshTopics"),
         ("api", "ProxyFeed Integrations/Vault"),
 
         // Pipeline is one room with the top of Http: a request holds its route, and the route's rules read the request.

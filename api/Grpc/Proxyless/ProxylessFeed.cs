@@ -2,14 +2,14 @@ using System.Globalization;
 using Grpc.Core;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Serving;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
 /// <summary>What one gRPC client gets: the resources of each service that it names as a listener (dataplane 2.6).</summary>
-internal sealed class ProxylessFeed(AdsClient client, FollowedServices services) : IAdsFeed
+internal sealed class ProxylessFeed(AdsClient client, ServiceSubscriptions services) : IAdsFeed
 {
     public const int MaxServices = 256;
     public const int MaxNameLength = 256;
@@ -153,7 +153,8 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         if (client.Caller.Authorizer.ServiceRead(name))
         {
             called.IsDenied = false;
-            return (called.Followed ??= services.Join(client.Token, name, _wake)).Latest.Value;
+            called.Subscriber ??= services.Subscribe(client.Token, name, _wake);
+            return called.Subscriber.Latest.Match(unknown: null, current: static all => all, stale: static all => all, refused: null);
         }
 
         // The client keeps what it has and tries again. A closed service would fail its calls throughout the outage.
@@ -169,7 +170,7 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
 
     private sealed class Called
     {
-        public SharedFollowers.Member<ServiceResources>? Followed { get; set; }
+        public Subscriber<ServiceResources>? Subscriber { get; set; }
 
         /// <summary>What the stream has, or gets with its first configuration.</summary>
         public ServiceResources? Resources { get; set; }
@@ -181,8 +182,8 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
 
         public void Leave()
         {
-            Followed?.Dispose();
-            Followed = null;
+            Subscriber?.Dispose();
+            Subscriber = null;
         }
     }
 }

@@ -79,7 +79,7 @@ internal sealed class XdsServing : IAsyncDisposable
             // Timer: From the start of an Envoy's stream to its first configuration.
             StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
         };
-        var services = new FollowedServices(envoys.Followers, context.Time, context.LogOf("agent.grpc.xds"));
+        var services = new ServiceSubscriptions(_parts.Datacenter.Subscriptions, context.LogOf("agent.grpc.xds"));
         AggregatedDiscoveryService.BindService(binder, new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
         {
             DeltaFeeds = client => new EnvoyFeed(client, envoys),

@@ -5,6 +5,7 @@ using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.PreparedQueries;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.MeshTopics;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;

@@ -65,4 +65,8 @@ public sealed record ProxyProblem(string Text, ProblemKind Kind = ProblemKind.Co
         ProblemKind.NamedPort when !rights.ServiceRead(Subject) => "calls fail to a port of a service that this token may not read",
         _ => Text,
     };
+
+    /// <summary>Returns the problem of an input that has failed; null without a failure.</summary>
+    public static ProxyProblem? Of(DatacenterFailure? failure, ProblemKind kind, string subject) =>
+        failure is null ? null : new($"{subject}: {failure.Text}", kind, subject) { IsOfToken = failure.IsOfToken };
 }

@@ -36,7 +36,7 @@ public sealed class FirstStepTests : IAsyncLifetime
     public FirstStepTests()
     {
         _client = new AdsClient(new WorldWire(null!, null!), "", _time) { Caller = Caller.Unrestricted };
-        _feed = new ProxylessFeed(_client, new FollowedServices(new(AnswerAsync, _timeOfQueries), _timeOfQueries, NullLogger.Instance));
+        _feed = new ProxylessFeed(_client, new ServiceSubscriptions(new(AnswerAsync, _timeOfQueries), NullLogger.Instance));
     }
 
     /// <summary>The services that the last routes name. One that no call reaches has "never" before it.</summary>

@@ -2,22 +2,22 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Grpc.Proxyless;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Mesh.Plans;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Grpc.Proxyless;
 
 /// <summary>What the gRPC clients of one agent share (dataplane 2.6). The clock stands still, so each query is asked once.</summary>
-public sealed class FollowedServicesTests
+public sealed class ServiceSubscriptionsTests
 {
     private readonly ConcurrentQueue<string> _asked = new();
-    private readonly FollowedServices _services;
+    private readonly ServiceSubscriptions _services;
 
-    public FollowedServicesTests() =>
-        _services = new FollowedServices(new(AskAsync, new ManualTime()), new ManualTime(), NullLogger.Instance) { MaxForToken = 1 };
+    public ServiceSubscriptionsTests() =>
+        _services = new ServiceSubscriptions(new(AskAsync, new ManualTime()), NullLogger.Instance) { MaxForToken = 1 };
 
     [Fact]
     public async Task The_streams_of_one_token_share_their_queries()
@@ -66,18 +66,20 @@ public sealed class FollowedServicesTests
     private sealed class User : IDisposable
     {
         private readonly SemaphoreSlim _changes = new(0);
-        private readonly SharedFollowers.Member<ServiceResources> _followed;
+        private readonly Subscriber<ServiceResources> _subscriber;
 
-        public User(FollowedServices services, string token, string service) =>
-            _followed = services.Join(token, service, () => _changes.Release());
+        public User(ServiceSubscriptions services, string token, string service) =>
+            _subscriber = services.Subscribe(token, service, () => _changes.Release());
+
+        private ServiceResources? Resources => _subscriber.Latest.Match(null, static all => all, static all => all, null);
 
         public async Task<ServiceResources> ResourcesAsync()
         {
-            while (_followed.Latest.Value is null)
+            while (Resources is null)
                 Assert.True(await _changes.WaitAsync(TimeSpan.FromMinutes(1)));
-            return _followed.Latest.Value;
+            return Resources;
         }
 
-        public void Dispose() => _followed.Dispose();
+        public void Dispose() => _subscriber.Dispose();
     }
 }

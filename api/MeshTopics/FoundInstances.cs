@@ -5,12 +5,13 @@ using Praetor.Core;
 using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 
-namespace Praetor.Api.ProxyFeed;
+namespace Praetor.Api.MeshTopics;
 
 /// <summary>The instances in an answer of <c>/v1/health</c> or of a prepared query, as endpoints (dataplane 5.6). Immutable.</summary>
 /// <param name="Endpoints">The instances.</param>
@@ -80,27 +81,28 @@ internal sealed record WantedQuery(string Name, string TrustDomain, string Home,
 /// <param name="InMesh">True for the endpoints of the service in the mesh.</param>
 internal sealed record WantedInstances(string Service, string Datacenter, string Expression, bool OnlyPassing, bool InMesh = false)
 {
-    /// <summary>Follows a value that is made from their endpoints.</summary>
-    public Follower<T> Follow<T>(Followers follow, Func<PlanEndpoint[], T> make) where T : class
+    /// <summary>Returns the topic of a value that is made from their endpoints.</summary>
+    public Topic<T> TopicOf<T>(SubscriptionPolicy policy, Func<PlanEndpoint[], T> make) where T : class
     {
-        bool isFar = Datacenter.Length > 0;
-        ApiQuery target = new ApiQuery($"/v1/health/{(InMesh ? "connect" : "service")}/{Uri.EscapeDataString(Service)}")
-            .WithOptional("dc", Datacenter).WithOptional("filter", Expression);
-        // Outside ASCII, gateways and the catalog do not agree on which names are equal.
-        ViewTopic? topic = InMesh && !Ascii.IsValid(Service) ? null
-            : ViewTopic.Named(InMesh ? ViewKind.Endpoints : ViewKind.Service, Service);
-        return follow.Topic(new WatchedQuestion<T>(target.ToString(), topic, root => new(Read(root)), answer =>
+        bool isRemote = Datacenter.Length > 0;
+        return new(ToString(), policy)
         {
-            using var json = JsonDocument.Parse(answer);
-            return make([.. json.RootElement.Elements().Select(row => FoundInstances.EndpointOf(row, isFar, OnlyPassing))]);
-        })
-        { Datacenter = Datacenter });
-
-        T Read(StateRoot root)
-        {
-            Filter.TryCompile(Expression, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out _);
-            return make([.. (root.ComputedMesh?.Found.View ?? root.Catalog.Service(Service)).Instances
-                .Where(row => filter?.Matches(row) == true).Select(row => FoundInstances.EndpointOf(row, isFar, OnlyPassing))]);
-        }
+            // Outside ASCII, gateways and the catalog do not agree on which names are equal.
+            View = InMesh && !Ascii.IsValid(Service) ? null : ViewTopic.Named(InMesh ? ViewKind.Endpoints : ViewKind.Service, Service),
+            Datacenter = Datacenter,
+            Path = new ApiQuery($"/v1/health/{(InMesh ? "connect" : "service")}/{Uri.EscapeDataString(Service)}")
+                .WithOptional("dc", Datacenter).WithOptional("filter", Expression).ToString(),
+            FromState = root =>
+            {
+                Filter.TryCompile(Expression, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out _);
+                return new(make([.. (root.ComputedMesh?.Found.View ?? root.Catalog.Service(Service)).Instances
+                    .Where(row => filter?.Matches(row) == true).Select(row => FoundInstances.EndpointOf(row, isRemote, OnlyPassing))]));
+            },
+            FromBody = body =>
+            {
+                using var json = JsonDocument.Parse(body);
+                return make([.. json.RootElement.Elements().Select(row => FoundInstances.EndpointOf(row, isRemote, OnlyPassing))]);
+            },
+        };
     }
 }
