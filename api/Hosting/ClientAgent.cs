@@ -10,6 +10,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Views;
 using Praetor.Api.Http.Watch;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Move;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
@@ -53,7 +54,7 @@ internal sealed class ClientAgent : IDatacenter
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
         Topics = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
         Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
-        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
+        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics) { Hub = Subscriptions });
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
             OnWritten = () => _views?.NoteWrite(isLocal: true),
@@ -125,7 +126,7 @@ internal sealed class ClientAgent : IDatacenter
         {
             ApiHandler forward = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync;
             ApiHandler? viewed = route.Path == WatchEndpoints.Path ? watches?.HandlerOf(route)
-                : route.Path == ProxySource.PlanPath && _views is not null ? new ViewPlans(_views, Followers).HandlerOf(route, forward)
+                : route.Path == WantedPlan.Path && _views is not null ? new ViewPlans(_views, Followers).HandlerOf(route, forward)
                 : views?.HandlerOf(route, forward);
             return route with { Handler = viewed ?? forward, Rules = route.Rules.Forwarded() };
         });

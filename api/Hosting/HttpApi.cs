@@ -13,6 +13,7 @@ using Praetor.Api.Http.Event;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Move;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.ProxyFeed.Refusals;

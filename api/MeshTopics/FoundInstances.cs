@@ -8,7 +8,6 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.MeshTopics;
@@ -19,6 +18,22 @@ namespace Praetor.Api.MeshTopics;
 internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IReadOnlyList<string> Identities)
 {
     public static readonly FoundInstances None = new([], []);
+
+    private static readonly SubscriptionPolicy s_queries = SubscriptionPolicy.Instances.PolledEvery(TimeSpan.FromSeconds(5));
+
+    /// <summary>Returns the topic of a prepared query's result, which no request can wait for.</summary>
+    /// <param name="name">Of the query.</param>
+    /// <param name="trustDomain">That of the proxy.</param>
+    /// <param name="local">The datacenter of the proxy.</param>
+    /// <param name="remote">Where the query runs; empty for the local datacenter.</param>
+    public static Topic<FoundInstances> OfQuery(string name, string trustDomain, string local, string remote) =>
+        new($"{name}\0{remote}\0{trustDomain}", s_queries)
+        {
+            Datacenter = remote,
+            Path = new ApiQuery($"/v1/query/{Uri.EscapeDataString(name)}/execute").With("connect", "true").WithOptional("dc", remote)
+                .ToString(),
+            FromBody = body => ReadResult(body, trustDomain, local),
+        };
 
     public bool Equals(FoundInstances? other) =>
         other is not null && Endpoints.SequenceEqual(other.Endpoints) && Identities.SequenceEqual(other.Identities);
@@ -48,29 +63,20 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
         return EndpointOf(address, wan?.Port > 0 ? wan.Port : row.Service.Port, weight, onlyPassing ? row.AllPassing : row.NotCritical);
     }
 
+    /// <summary>The rows come shuffled, and equal results must give equal snapshots.</summary>
+    private static FoundInstances ReadResult(ReadOnlyMemory<byte> body, string trustDomain, string local)
+    {
+        using var json = JsonDocument.Parse(body);
+        string datacenter = json.RootElement.Text("Datacenter");
+        return new(
+            [.. json.RootElement.Field("Nodes").Elements().Select(row => EndpointOf(row, datacenter != local, onlyPassing: false))
+                .OrderBy(static endpoint => $"{endpoint.Address} {endpoint.Port}", StringComparer.Ordinal)],
+            [SpiffeId.OfService(trustDomain, datacenter, json.RootElement.Text("Service")).ToString()]);
+    }
+
     /// <summary>Without a port, the address would be taken for a socket on this machine.</summary>
     private static PlanEndpoint EndpointOf(string address, int port, long weight, bool isUp) =>
         new(address, port, port > 0 && weight > 0 && isUp, (int)Math.Clamp(weight, 1, 128));
-}
-
-/// <summary>A prepared query, with the trust domain and the home datacenter of its proxy. It runs there, or in a far one.</summary>
-internal sealed record WantedQuery(string Name, string TrustDomain, string Home, string Far) : TypedRequest("GET", datacenter: Far)
-{
-    public override string Resource =>
-        new ApiQuery($"/v1/query/{Uri.EscapeDataString(Name)}/execute").With("connect", "true").WithOptional("dc", Far).ToString();
-
-    public FoundInstances Read(ReadOnlyMemory<byte> answer)
-    {
-        using var json = JsonDocument.Parse(answer);
-        (JsonElement result, string datacenter) = (json.RootElement, json.RootElement.Text("Datacenter"));
-        return ResultOf(result.Text("Service"), datacenter,
-            result.Field("Nodes").Elements().Select(row => FoundInstances.EndpointOf(row, datacenter != Home, onlyPassing: false)));
-    }
-
-    /// <summary>The rows come shuffled, and equal results must give equal setups.</summary>
-    public FoundInstances ResultOf(string service, string datacenter, IEnumerable<PlanEndpoint> endpoints) => new(
-        [.. endpoints.OrderBy(static endpoint => $"{endpoint.Address} {endpoint.Port}", StringComparer.Ordinal)],
-        [SpiffeId.OfService(TrustDomain, datacenter, service).ToString()]);
 }
 
 /// <summary>Instances that no plan has: those of another datacenter, and those that gRPC programs call.</summary>

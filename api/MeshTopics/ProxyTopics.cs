@@ -1,8 +1,15 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Topics;
+using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.MeshTopics;
@@ -19,5 +26,39 @@ internal static class ProxyTopics
                 ? new(chain)
                 : new(new DatacenterFailure(found.Refusal)),
             FromBody = static body => ChainReader.Read(body.Span),
+        };
+
+    /// <summary>The names of the mesh gateways in a remote datacenter.</summary>
+    public static Topic<string[]> MeshGateways(string datacenter) => new(datacenter, SubscriptionPolicy.LastGood)
+    {
+        Datacenter = datacenter,
+        Path = new ApiQuery("/v1/catalog/services").With("dc", datacenter).With("filter", $"ServiceKind == \"{ServiceKinds.MeshGateway}\"")
+            .ToString(),
+        FromBody = static body =>
+        {
+            using var json = JsonDocument.Parse(body);
+            return [.. json.RootElement.Members().Select(static member => member.Name)];
+        },
+    };
+
+    /// <summary>A certificate's config entry, by <c>kind/name</c>. Both kinds have two fields: with PEM, or with names of files.</summary>
+    public static Topic<ProxyCertificate> CertificateEntry(string id) =>
+        new($"/v1/config/{ApiQuery.EscapePath(id)}", SubscriptionPolicy.LastGood)
+        {
+            View = ViewTopic.Named(ViewKind.ConfigEntry, id),
+            FromState = root => CertificateIn(root, id.Split('/', 2)),
+            FromBody = static body =>
+            {
+                using var json = JsonDocument.Parse(body);
+                return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
+            },
+        };
+
+    private static DatacenterAnswer<ProxyCertificate> CertificateIn(StateRoot root, string[] id) =>
+        root.ConfigEntries.Find(id[0], id[1])?.Entry switch
+        {
+            InlineCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
+            FileSystemCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
+            _ => new(new DatacenterFailure($"Config entry not found for \"{id[0]}\" / \"{id[1]}\"", Rejection.NotFound)),
         };
 }

@@ -9,6 +9,7 @@ using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Runtime;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -149,7 +150,9 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         long begun = time.GetTimestamp();
         var changed = new ChangeSignal();
         var presence = new ProxyPresence();
-        var inputs = new ProxyInputs(source, fence, time, changed.Raise, changed.Raise);
+        await using SubscriptionHub? own = source.Agent is null ? new(source.Ask, time) : null;
+        SubscriptionHub hub = own ?? source.Agent!.Subscriptions;
+        var inputs = new ProxyInputs(source, fence, hub, changed.Raise, changed.Raise);
         IRefusalGuard guard = source.Agent is null ? new OutsideGuard(source, time, changed.Raise)
             : new InsideGuard(source, time, changed.Raise);
         await using (inputs.ConfigureAwait(false))
@@ -164,7 +167,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
             {
                 Task change = changed.Next;
                 Followed<ProxyPlan> offer = inputs.Plan.Offer();
-                ProxySetup? setup = await inputs.ComposeAsync(offer, _inUse, lastPlan, presence, guard.IsRegistered).ConfigureAwait(false);
+                ProxySetup? setup = inputs.Compose(offer, _inUse, lastPlan, presence, guard.IsRegistered);
                 if (setup is not null && offer.Value is not null)
                 {
                     inputs.Plan.Tell(new PlanEvent.Taken());

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Background;
@@ -124,45 +125,6 @@ internal sealed class Followers(
             else if (!hash.AsSpan().SequenceEqual(before) || (answer as DatacenterAnswer<T>)?.Value?.Equals(value) == false)
                 publish(new(value = answer.As(read).Value));
         }, interval, stopping);
-    };
-
-    /// <summary>Has a certificate signed, and renews it in time (mesh 1.5).</summary>
-    /// <param name="identity">The identity.</param>
-    /// <param name="hosts">DNS names.</param>
-    /// <param name="signingKeyId">The key that is expected to sign.</param>
-    /// <param name="held">The certificate that the proxy has in use. It stays if the new one is not valid. Optional.</param>
-    /// <param name="spread">After a change of the root: the held one serves until a random moment within this time.</param>
-    /// <param name="gauges">Show the certificate while it is followed. Optional.</param>
-    public Follower<ProxyCertificate> Leaf(SpiffeId identity, IReadOnlyList<string> hosts, string signingKeyId, ProxyCertificate? held,
-        TimeSpan? spread, LeafGauges? gauges = null) => async (publish, stopping) =>
-    {
-        var requests = new LeafRequests(AskAsync);
-        using var gauge = new LeafGauge(identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name, gauges);
-        ProxyLeaf? former = ProxyLeaf.Of(held, identity);
-        ProxyLeaf? current = spread is null ? null : former;
-        await using var renewal = new CertificateRenewal<ProxyLeaf>(new RenewalTimes(Random.Shared), time, stopping)
-        {
-            Sign = async cancellation => ProxyLeaf.In(await requests.SignAsync(identity, hosts, "", 0, cancellation).ConfigureAwait(false)),
-            Use = leaf => current = leaf,
-            Report = Report,
-            Pause = PauseAfter,
-        };
-        if (former is not null)
-            renewal.Hold(former, (spread ?? TimeSpan.Zero) * Random.Shared.NextDouble());
-        if (current is not null)
-            publish(new(current.Pair));
-        renewal.Expect(signingKeyId, spread ?? TimeSpan.Zero);
-        renewal.Start();
-        await time.Delay(Timeout.InfiniteTimeSpan, stopping).ConfigureAwait(false);
-
-        void Report(DatacenterFailure? failure)
-        {
-            if (current is not null)
-                gauge.Show(current.ValidBefore, hasFailed: failure is not null);
-            // Another proxy may share this leaf, and have none.
-            ProxyLeaf? shown = current ?? (failure is { IsFinal: false } ? former : null);
-            publish(new(shown?.Pair, failure));
-        }
     };
 
     /// <summary>Passes on a watch at its start and after each change. The other callback runs while there is none, never both.</summary>

@@ -1,26 +1,23 @@
 using System.Text;
-using System.Text.Json;
-using Praetor.Api.Client;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core;
-using Praetor.Core.Acl;
-using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
-using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
-using Praetor.Core.Views;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>Finds the certificates that a plan names: leaves of the mesh, and those of config entries and files.</summary>
-internal sealed class NamedCertificates(ProxySource source, FollowedInputs inputs, Followers follow, ProxyFence fence)
+internal sealed class NamedCertificates(ProxySource source, SubscriptionGroup inputs, ProxyFence fence)
 {
-    private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(2);
+    private static readonly SubscriptionPolicy s_files = SubscriptionPolicy.LastGood.PolledEvery(TimeSpan.FromSeconds(2));
 
     private TrustedRoots? _roots;
 
@@ -41,21 +38,21 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
             if (source.IsForEnvoy && name.Split('/', 2) is ["sds" or "file-system-certificate", _])
                 continue;
             ProxyCertificate? held = inUse?.Certificates.GetValueOrDefault(name);
-            Followed<ProxyCertificate> input = name.Split('/', 2) switch
+            SubscriptionState<ProxyCertificate> Leaf(SpiffeId identity, IReadOnlyList<string> names) =>
+                Get(name, ProxyLeaf.TopicOf(identity, names, roots.SigningKeyId, held, spread, source, inputs.Time));
+            SubscriptionState<ProxyCertificate> state = name.Split('/', 2) switch
             {
-                ["leaf", string service] =>
-                    Leaf(name, SpiffeId.OfService(plan.TrustDomain, plan.Datacenter, service), hosts, roots, held, spread),
-                [ServiceKinds.MeshGateway] =>
-                    Leaf(name, SpiffeId.OfMeshGateway(plan.TrustDomain, plan.Datacenter), [], roots, held, spread),
-                ["inline-certificate", _] => Entry(name),
-                ["file-system-certificate", _] => Files(name, Entry(name)),
+                ["leaf", string service] => Leaf(SpiffeId.OfService(plan.TrustDomain, plan.Datacenter, service), hosts),
+                [ServiceKinds.MeshGateway] => Leaf(SpiffeId.OfMeshGateway(plan.TrustDomain, plan.Datacenter), []),
+                ["inline-certificate", _] => Get(name, ProxyTopics.CertificateEntry(name)),
+                ["file-system-certificate", _] => Files(name, Get(name, ProxyTopics.CertificateEntry(name))),
                 _ => Refused(name, "the built-in proxy has no such source of certificates"),
             };
-            if ((input.Value ?? (input.IsRefused ? null : held)) is { } certificate)
+            if (state.Match(unknown: held, current: static pair => pair, stale: static pair => pair, refused: null) is { } certificate)
                 found[name] = certificate;
             else
                 // An Envoy that reconnects has certificates in use, which a configuration without them would take away.
-                isPending |= input.IsPending || (source.IsForEnvoy && !input.IsRefused);
+                isPending |= state.IsPending || (source.IsForEnvoy && state.Refusal is null);
         }
 
         return found;
@@ -66,39 +63,21 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
             .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
 
-    private Followed<ProxyCertificate> Get(string name, string key, Follower<ProxyCertificate> follower) =>
-        inputs.Get(name, key, follower, ProblemKind.Certificate);
+    private SubscriptionState<ProxyCertificate> Get(string name, Topic<ProxyCertificate> topic) =>
+        inputs.Get(name, topic, ProblemKind.Certificate);
 
-    private Followed<ProxyCertificate> Leaf(
-        string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held, TimeSpan? spread)
+    /// <summary>Subscribes to the two files that an entry names. Each proxy has its own fence, so proxies do not share them.</summary>
+    private SubscriptionState<ProxyCertificate> Files(string name, SubscriptionState<ProxyCertificate> entry)
     {
-        string key = $"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}";
-        AclRight needed = identity.Kind == IdentityKind.MeshGateway
-            ? new AclRight(AclResource.Mesh, AclLevel.Write)
-            : new AclRight(AclResource.Service, AclLevel.Write, identity.Name);
-        Follower<ProxyCertificate> Sign(Followers by) => by.Leaf(identity, hosts, roots.SigningKeyId, held, spread, source.Leaves);
-        return Get(name, key, source.Share?.Guarded(key, needed, Sign) ?? Sign(follow));
-    }
-
-    /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
-    private Followed<ProxyCertificate> Entry(string name) => Get(name, name, follow.Topic<ProxyCertificate>(new(
-        $"/v1/config/{ApiQuery.EscapePath(name)}", ViewTopic.Named(ViewKind.ConfigEntry, name), root => In(root, name.Split('/', 2)),
-        static answer =>
+        SubscriptionState<ProxyCertificate> Read(ProxyCertificate paths) => Get(name, new($"files\0{paths.ChainPem}\0{paths.KeyPem}", s_files)
         {
-            using var json = JsonDocument.Parse(answer);
-            return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
-        })));
+            Sharing = Sharing.None,
+            Fetch = (_, _) => new(ReadFiles(paths.ChainPem, paths.KeyPem)),
+            FromBody = ReadPair,
+        });
 
-    private static DatacenterAnswer<ProxyCertificate> In(StateRoot root, string[] id) => root.ConfigEntries.Find(id[0], id[1])?.Entry switch
-    {
-        InlineCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
-        FileSystemCertificate entry => new(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
-        _ => new(new DatacenterFailure($"Config entry not found for \"{id[0]}\" / \"{id[1]}\"", Rejection.NotFound)),
-    };
-
-    private Followed<ProxyCertificate> Files(string name, Followed<ProxyCertificate> entry) =>
-        entry.Value is not (string chain, string key) ? entry
-        : Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
+        return entry.Match(unknown: entry, current: Read, stale: Read, refused: entry);
+    }
 
     private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
         ? new(new DatacenterFailure(refusal, Rejection.Forbidden))
@@ -112,9 +91,12 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         return new ProxyCertificate(pair[0], pair[1]);
     }
 
-    private Followed<ProxyCertificate> Refused(string name, string reason) => Get(name, name, (publish, _) =>
+    private SubscriptionState<ProxyCertificate> Refused(string name, string reason) => Get(name, new(name, SubscriptionPolicy.LastGood)
     {
-        publish(new(null, new(reason, Rejection.Forbidden)));
-        return Task.CompletedTask;
+        Compute = (subscription, _) =>
+        {
+            subscription.Publish(null, new(reason, Rejection.Forbidden));
+            return Task.CompletedTask;
+        },
     });
 }

@@ -4,31 +4,32 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>All that is followed for one proxy, built-in or Envoy: its plan, and what that refers to. For one caller at a time.</summary>
 internal sealed class ProxyInputs : IAsyncDisposable
 {
-    private readonly FollowedInputs _others;
+    private readonly SubscriptionGroup _others;
     private readonly SetupComposer _composer;
 
     /// <param name="source">Of the proxy.</param>
     /// <param name="fence">Limits its files.</param>
-    /// <param name="time">Clock.</param>
+    /// <param name="hub">Runs the subscriptions.</param>
     /// <param name="planChanged">Called on any thread.</param>
     /// <param name="othersChanged">The same for all inputs but the plan.</param>
-    public ProxyInputs(ProxySource source, ProxyFence fence, TimeProvider time, Action planChanged, Action othersChanged)
+    public ProxyInputs(ProxySource source, ProxyFence fence, SubscriptionHub hub, Action planChanged, Action othersChanged)
     {
-        _others = new FollowedInputs(time, othersChanged);
-        _composer = new SetupComposer(source, _others, source.FollowersOf(time), fence);
-        Plan = new FollowedPlan(source, time, planChanged);
+        _others = new SubscriptionGroup(hub, source.Token, othersChanged, source.Permissions);
+        _composer = new SetupComposer(source, _others, fence);
+        Plan = new FollowedPlan(source, hub.Time, planChanged);
     }
 
     public FollowedPlan Plan { get; }
 
     /// <summary>True if an input beside the plan has changed since the last setup.</summary>
-    public bool HasNews => _others.HasNews;
+    public bool HasNews => _others.HasChanged;
 
     /// <summary>Why inputs beside the plan are not current.</summary>
     public IEnumerable<ProxyProblem> Failures => _others.Failures;
@@ -39,7 +40,7 @@ internal sealed class ProxyInputs : IAsyncDisposable
     /// <param name="otherwise">The plan to go on with if none is offered, so that certificates are still renewed. Optional.</param>
     /// <param name="presence">Gets a step with the news whether the proxy is still registered. Optional.</param>
     /// <param name="isRegistered">True if it is known to be, whatever its token sees.</param>
-    public async ValueTask<ProxySetup?> ComposeAsync(Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null,
+    public ProxySetup? Compose(Followed<ProxyPlan> offer, ProxySetup? inUse, ProxyPlan? otherwise = null,
         ProxyPresence? presence = null, bool isRegistered = false)
     {
         _others.BeginRound();
@@ -48,14 +49,14 @@ internal sealed class ProxyInputs : IAsyncDisposable
         ProxySetup? setup = _composer.Complete(offer.Value ?? otherwise, inUse, Plan.IsOverdue, isCurrent: offer.Failure is null);
         if (setup is null && offer.Value is { } plan)
             Plan.Tell(new PlanEvent.Postponed(plan));
-        await _others.EndRoundAsync().ConfigureAwait(false);
+        _others.EndRound();
         return setup;
     }
 
     public async ValueTask DisposeAsync()
     {
         await Plan.DisposeAsync().ConfigureAwait(false);
-        await _others.DisposeAsync().ConfigureAwait(false);
+        _others.Dispose();
     }
 
     /// <summary>Tells whether the proxy is registered. If the catalog lacks it, its agent decides: that mends a restored catalog.</summary>

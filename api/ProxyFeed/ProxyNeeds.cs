@@ -1,3 +1,4 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
@@ -5,7 +6,7 @@ using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.ProxyFeed;
 
-/// <summary>What <see cref="NamedCertificates"/> and <see cref="FarEndpoints"/> ask for on behalf of one plan. Immutable.</summary>
+/// <summary>What <see cref="NamedCertificates"/> and <see cref="RemoteEndpoints"/> ask for on behalf of one plan. Immutable.</summary>
 internal sealed class ProxyNeeds
 {
     /// <summary>This header has the percent-encoded id of the proxy that asks.</summary>

@@ -1,8 +1,10 @@
-using Praetor.Api.Client;
+using Praetor.Api.MeshTopics;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -11,9 +13,6 @@ namespace Praetor.Api.ProxyFeed;
 /// <param name="Ask">Sends requests to the HTTP API, always with the token of the proxy.</param>
 internal sealed record ProxySource(string Id, DatacenterCall Ask)
 {
-    /// <summary>The path of plans. The id of the proxy follows.</summary>
-    public const string PlanPath = "/v1/internal/mesh/plan/";
-
     /// <summary>The agent does not run a proxy whose service meta has <see cref="External"/> under this key.</summary>
     public const string MetaKey = "proxy";
 
@@ -59,8 +58,11 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>The far clusters of the proxy's last run, which count until it has a setup in use. Optional.</summary>
     public ProxyPlan? Predecessor { get; init; }
 
-    /// <summary>Follows roots and leaves together with other proxies. Optional.</summary>
-    public FollowerShare? Share { get; init; }
+    /// <summary>The permissions of its token, if the feed ends when they change. It then shares its leaves with other proxies.</summary>
+    public Authorizer? Permissions { get; init; }
+
+    /// <summary>Empty outside an agent, where <see cref="Ask"/> adds the token. Secret.</summary>
+    public string Token => Agent?.Token ?? "";
 
     /// <summary>Shows the proxy's certificates as metrics of the agent. Optional.</summary>
     public LeafGauges? Leaves { get; init; }
@@ -68,9 +70,14 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>After a change of the root, certificates are renewed at a random moment within this time.</summary>
     public TimeSpan RootChangeSpread { get; init; } = RenewalTimes.Window;
 
+    /// <summary>Reads its whole config.</summary>
+    public WantedPlan ConfigRequest => new(Node, Id, IsForEnvoy, PlanQuery);
+
     /// <summary>Returns the source of a proxy that is fed inside an agent.</summary>
     public static ProxySource In(FeedingAgent agent, string id) =>
         new(id, agent.Shared.Of(agent.Token).AskAsync) { Agent = agent, Node = agent.Node };
+
+    public override string ToString() => Id;
 
     /// <summary>Returns the ways to follow its inputs.</summary>
     public Followers FollowersOf(TimeProvider time) => Agent?.Shared.Of(Agent.Token) ?? new Followers(Ask, time);
@@ -80,28 +87,13 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 /// <param name="Shared">The agent's followers.</param>
 /// <param name="Token">Of the proxy. Secret.</param>
 /// <param name="Node">Of the proxy.</param>
-/// <param name="Facts">Returns what only the agent knows. Optional.</param>
-internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string Node, Func<NodeFacts>? Facts = null)
+/// <param name="Facts">Returns the topic of what only the agent knows. Optional.</param>
+internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string Node, Func<Topic<NodeFacts>>? Facts = null)
 {
     /// <summary>Returns the agent's own token, which reads the intentions while that of the proxy is refused. Secret.</summary>
     public Func<string> OwnToken { get; init; } = static () => "";
 
+    public SubscriptionHub Subscriptions => Shared.Hub;
+
     public override string ToString() => Node;
-}
-
-/// <summary>Asks for the whole plan of a proxy. Its node is empty for that of the asked agent.</summary>
-internal sealed record WantedPlan(string Node, string Id, bool IsForEnvoy = false, string Query = "") : TypedRequest("GET")
-{
-    /// <summary>The version of the asker's copy, if it takes changes in place of the whole plan.</summary>
-    public string? Since { get; init; }
-
-    public override string Resource
-    {
-        get
-        {
-            ApiQuery query = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(Id) + Query).WithFlag("envoy", IsForEnvoy)
-                .WithOptional("node", Node);
-            return (Since is null ? query : query.With("since", Since)).ToString();
-        }
-    }
 }

@@ -1,3 +1,4 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
@@ -5,18 +6,17 @@ using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.ProxyFeed;
 
-/// <summary>Makes the setup of a proxy from its plan and all that the plan refers to. It never waits: asking for an input starts to follow it.</summary>
-internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, Followers follow, ProxyFence fence)
+/// <summary>Makes the setup of a proxy from its plan and all that the plan refers to. It never waits: getting an input subscribes to it.</summary>
+internal sealed class SetupComposer(ProxySource source, SubscriptionGroup inputs, ProxyFence fence)
 {
-    private static readonly TimeSpan s_factsInterval = TimeSpan.FromSeconds(1);
-
-    private readonly FarEndpoints _endpoints = new(inputs, follow);
-    private readonly NamedCertificates _certificates = new(source, inputs, follow, fence);
+    private readonly RemoteEndpoints _endpoints = new(inputs);
+    private readonly NamedCertificates _certificates = new(source, inputs, fence);
     private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
     private (IReadOnlyList<PlanListener>? Planned, IReadOnlyList<PlanListener> All) _closed = (null, []);
 
     /// <summary>Returns what only the proxy's agent knows; null until it has answered.</summary>
-    public NodeFacts? Facts() => inputs.Get("agent", "agent", FollowFacts()).Value;
+    public NodeFacts? Facts() => inputs.Get("agent", source.Agent?.Facts?.Invoke() ?? NodeFacts.TopicOf(source.Id))
+        .Match(unknown: null, current: static facts => facts, stale: static facts => facts, refused: null);
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     /// <param name="plan">Null while there is none.</param>
@@ -25,9 +25,9 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     /// <param name="isCurrent">False while the source of the plan fails.</param>
     public ProxySetup? Complete(ProxyPlan? plan, ProxySetup? inUse, bool isOverdue = false, bool isCurrent = true)
     {
-        // Roots are public, and a query without a token outlasts the proxy that has started it.
-        Followed<TrustedRoots> trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
-        if (plan is null || trusted.Value is not { } roots || roots.TrustDomain != plan.TrustDomain)
+        TrustedRoots? roots = inputs.Get("roots", TrustedRoots.Topic)
+            .Match(unknown: null, current: static all => all, stale: static all => all, refused: null);
+        if (plan is null || roots?.TrustDomain != plan.TrustDomain)
             return null;
         if (source.DeniesByDefault)
             plan = Close(plan);
@@ -74,9 +74,4 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
             _closed = (plan.Listeners, [.. plan.Listeners.Select(ClosedListener)]);
         return plan with { Listeners = _closed.All };
     }
-
-    private Follower<NodeFacts> FollowFacts() => source.Agent?.Facts is { } facts ? follow.Polled(facts, s_factsInterval)
-        : follow.Polled(new("GET", NodeFacts.Path + Uri.EscapeDataString(source.Id)), NodeFacts.Read, s_factsInterval);
-
-    private static Follower<TrustedRoots> FollowRoots(Followers follow) => follow.Topic(TrustedRoots.Question);
 }

@@ -2,6 +2,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Api.ProxyFeed;
@@ -20,6 +21,8 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     private bool _isDisposed;
 
     public ITopicSource? Topics => topics;
+
+    public SubscriptionHub Hub { get; init; } = null!;
 
     /// <summary>Returns the followers of one token, which share nothing.</summary>
     public Followers Of(string token) => Of(() => token, accepts: null);
@@ -195,17 +198,3 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
 /// <param name="Ended">Called under the same lock when that follower is no longer needed. Optional.</param>
 internal sealed record SharedInput<T>(string Key, Func<Followers, Follower<T>> Make, bool Lingers = true,
     Func<Authorizer, bool>? Accepts = null, Action? Ended = null) where T : class;
-
-/// <summary>What one proxy may take from <see cref="SharedFollowers"/>. It is made anew when the rights change. Immutable.</summary>
-/// <param name="shared">The followers of the agent.</param>
-/// <param name="token">The token of the proxy.</param>
-/// <param name="rights">Its rights.</param>
-internal sealed class FollowerShare(SharedFollowers shared, string token, Authorizer rights)
-{
-    /// <summary>Follows what needs no token.</summary>
-    public Follower<T> Public<T>(string key, Func<Followers, Follower<T>> make) where T : class => shared.Join(key, "", make);
-
-    /// <summary>Follows what needs a right. Null without that right: the proxy then asks by itself, and is refused.</summary>
-    public Follower<T>? Guarded<T>(string key, AclRight needed, Func<Followers, Follower<T>> make) where T : class =>
-        rights.Allows(needed) ? shared.Join(key, token, make) : null;
-}

@@ -283,7 +283,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         ProxySetup? setup;
         try
         {
-            setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
+            setup = inputs.Compose(_inUse);
         }
         catch (PermissionDeniedException refusal)
         {

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
@@ -33,17 +34,18 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     {
         (_token, _reader, _planChanged, _othersChanged) = (token, reader, planChanged, othersChanged);
         string localId = request.Node == parts.Request.Node ? request.Id : "";
-        var agent = new FeedingAgent(parts.Followers, token, request.Node, () => NodeFacts.Of(parts.Agent, parts.Domains, localId));
+        var agent = new FeedingAgent(
+            parts.Followers, token, request.Node, () => NodeFacts.TopicOf(parts.Agent, parts.Domains, localId, parts.Time));
         ProxySource source = ProxySource.In(agent, request.Id) with
         {
             IsForEnvoy = true,
             DeniesByDefault = parts.DeniesByDefault,
-            Share = new FollowerShare(parts.Followers, token, reader.Authorizer),
+            Permissions = reader.Authorizer,
             RootChangeSpread = parts.RootChangeSpread,
             Leaves = parts.Leaves,
             Predecessor = predecessor,
         };
-        _inputs = new ProxyInputs(source, ProxyFence.None, parts.Time, () => _planChanged(), () => _othersChanged?.Invoke());
+        _inputs = new ProxyInputs(source, ProxyFence.None, agent.Subscriptions, () => _planChanged(), () => _othersChanged?.Invoke());
     }
 
     public FollowedPlan Plan => _inputs.Plan;
@@ -80,7 +82,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     };
 
     /// <summary>Returns the newest setup; null while an input is missing.</summary>
-    public async ValueTask<ProxySetup?> ComposeAsync(ProxySetup? inUse)
+    public ProxySetup? Compose(ProxySetup? inUse)
     {
         Followed<ProxyPlan> offer = Plan.Offer();
         bool isMissing = offer.Failure?.Rejection is Rejection.NotFound;
@@ -90,7 +92,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         // A round without a plan would drop the certificates.
         if (PlanOf(offer) is null && inUse is not null)
             return null;
-        return await _inputs.ComposeAsync(offer, inUse).ConfigureAwait(false);
+        return _inputs.Compose(offer, inUse);
     }
 
     public ValueTask DisposeAsync() => _inputs.DisposeAsync();

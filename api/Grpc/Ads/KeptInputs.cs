@@ -47,7 +47,7 @@ internal sealed class KeptInputs(EnvoyInputs inputs, ProxySetup inUse)
         _hasEnded |= isEnd;
         try
         {
-            return _hasEnded ? null : await inputs.ComposeAsync(inUse).ConfigureAwait(false);
+            return _hasEnded ? null : inputs.Compose(inUse);
         }
         catch (Exception refusal) when (refusal is RpcException or PermissionDeniedException)
         {

@@ -2,6 +2,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Connect;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Acl;
@@ -18,7 +19,7 @@ internal sealed class ProxyRoutes
 {
     private static readonly AllowedRoute[] s_allowed =
     [
-        new("GET", ProxySource.PlanPath, ["node", "since", "index", "wait"], MustBeInPlan: false),
+        new("GET", WantedPlan.Path, ["node", "since", "index", "wait"], MustBeInPlan: false),
         new("GET", NodeFacts.Path, [], MustBeInPlan: false),
         new("GET", GivenMarks.Path, ["subject"], MustBeInPlan: false),
         new("PUT", GivenMarks.Path, ["node"], MustBeInPlan: false),

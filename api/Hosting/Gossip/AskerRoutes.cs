@@ -1,5 +1,6 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 
 namespace Praetor.Api.Hosting.Gossip;
@@ -11,7 +12,7 @@ internal static class AskerRoutes
     public static RouteTable Of(RouteTable routes, Askers askers)
     {
         var counted = new RouteTable();
-        counted.AddAll(routes, route => route.Path == ProxySource.PlanPath ? route with { Note = each => Enter(askers, each) } : route);
+        counted.AddAll(routes, route => route.Path == WantedPlan.Path ? route with { Note = each => Enter(askers, each) } : route);
         return counted;
     }
 

@@ -4,12 +4,14 @@ using System.Threading.Channels;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Hosting.Handover;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Hosting.Proxies;
 
@@ -300,7 +302,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             _tokens[id] = token;
             if (!_proxies.ContainsKey(id))
                 FeedLog.RunsHere(_context.LogOf("proxy"), id);
-            NodeFacts Facts() => NodeFacts.Of(agent, _context.Config.Dns.Domains, id);
+            Topic<NodeFacts> Facts() => NodeFacts.TopicOf(agent, _context.Config.Dns.Domains, id, _context.Time);
             var feeding = new FeedingAgent(followers, token, _context.Config.NodeName, Facts) { OwnToken = () => _context.Tokens.OfAgent };
             ProxySource source = ProxySource.In(feeding, id) with
             {

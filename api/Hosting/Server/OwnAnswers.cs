@@ -47,14 +47,11 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
             // A server that has not applied its log may lack a token, or have its old rights.
             StateRoot root = await services.Runtime.ReadAsync(
                 request.Method == "GET" ? ReadConsistency.Default : ReadConsistency.Stale, cancellation);
-            bool isPublic = request is WatchedQuestion { Topic.Kind: ViewKind.Roots };
-            Caller caller = isPublic ? Caller.Unrestricted : await services.Callers.CallerAsync(request.Token, cancellation);
+            Caller caller = await services.Callers.CallerAsync(request.Token, cancellation);
             return request switch
             {
                 CoordinateReport report => Take(report.Place, caller),
                 WatchedQuestion { Topic: { } topic } question => question.AnswerIn(topics.Read(root, topic, caller), root.Index),
-                WantedPlan plan => PlanOf(plan, root, caller),
-                WantedQuery query => await RunAsync(query, root, caller, cancellation),
                 OwnReport report => Take(report, root, caller),
                 WantedCertificate wanted =>
                     new DatacenterAnswer<IssuedCertificate>(await services.Issuer.SignAsync(wanted.Csr, caller, cancellation), root.Index),
@@ -90,27 +87,5 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
         var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], Moment.Of(context.Time));
         report = report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content, Term = services.Runtime.ReadyTerm };
         return new(context.LiveProxies.Take(root, caller, report, ReportRights.ServerIdsOf(services.Runtime)));
-    }
-
-    private DatacenterAnswer<ProxyPlan> PlanOf(WantedPlan wanted, StateRoot root, Caller caller)
-    {
-        PlanRequest request = context.Planning with { Node = wanted.Node, Id = wanted.Id, IsForEnvoy = wanted.IsForEnvoy };
-        ProxyPlan? plan = ProxyPlanner.Make(root.VisibleTo(caller.Authorizer), request).Plan;
-        caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(plan?.Service)));
-        return plan is not null ? new(plan, root.Index)
-            : new(new DatacenterFailure(ProxyRights.Unknown(wanted.Node, wanted.Id), Rejection.NotFound));
-    }
-
-    private async Task<DatacenterAnswer<FoundInstances>> RunAsync(
-        WantedQuery wanted, StateRoot root, Caller caller, CancellationToken ended)
-    {
-        if (root.Queries.Resolve(wanted.Name, out string? refusal) is not { } query)
-            return new(refusal is null ? new(PreparedQueryEndpoints.NotFound, Rejection.NotFound) : new DatacenterFailure(refusal));
-        caller = query.Token.Length > 0 ? await services.Callers.CallerAsync(query.Token, ended) : caller;
-        var result = await new ExecuteQuery(wanted.Name, new(Node, null, ""), connect: true, 0, wanted.Home, ReadConsistency.Default)
-            .RunAsync(root.VisibleTo(caller.Authorizer), query, services.Failover, wanted.Token, ended);
-        string datacenter = result.DatacenterOr(wanted.Home);
-        return new(wanted.ResultOf(query.Service.Name, datacenter,
-            result.Instances.Select(row => FoundInstances.EndpointOf(row, datacenter != wanted.Home, onlyPassing: false))), root.Index);
     }
 }

@@ -68,7 +68,7 @@ internal sealed class ServerAgent : IDatacenter
         Calls = calls;
         Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
         Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
-        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
+        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics) { Hub = Subscriptions });
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
@@ -286,9 +286,8 @@ internal sealed class ServerAgent : IDatacenter
     {
         if (_server.Freshness.IsAside)
             return _standIns.Own.SendAsync(request, cancellation);
-        return (request is TypedRequest or { Datacenter: not "" }
-                ? _answers?.AskAsync(request, cancellation)
-                : _own?.AskAsync(request, cancellation))
+        bool isRemote = request.Datacenter.Length > 0 && request.Datacenter != _context.Config.Datacenter;
+        return (request is TypedRequest || isRemote ? _answers?.AskAsync(request, cancellation) : _own?.AskAsync(request, cancellation))
             ?? throw new IOException("agent is starting");
     }
 

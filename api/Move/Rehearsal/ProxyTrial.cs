@@ -1,4 +1,5 @@
 using Praetor.Api.Grpc.Patches;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Mesh.Plans;

@@ -95,6 +95,9 @@ public sealed class LocalAgent : IAsyncDisposable
     /// <summary>The node as the agent wants the catalog to hold it.</summary>
     public NodeRecord Node => _state.Node;
 
+    /// <summary>Completes when there is a new <see cref="Snapshot"/>.</summary>
+    public Task NextChange => _state.Changed.Next;
+
     /// <summary>Completes when <see cref="Troubles"/> may have a new entry.</summary>
     public Task NextTrouble => _state.TroubleNews.Next;
 

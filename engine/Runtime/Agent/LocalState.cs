@@ -46,6 +46,9 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     /// <summary>Raised when a <see cref="LocalTrouble"/> begins.</summary>
     public ChangeSignal TroubleNews { get; } = new();
 
+    /// <summary>Raised when there is a new <see cref="Snapshot"/>.</summary>
+    public ChangeSignal Changed { get; } = new();
+
     /// <summary>Everything as of now.</summary>
     public LocalSnapshot Snapshot => Volatile.Read(ref _published);
 
@@ -191,7 +194,11 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
         }
     }
 
-    private void Publish() => Volatile.Write(ref _published, _snapshot);
+    private void Publish()
+    {
+        Volatile.Write(ref _published, _snapshot);
+        Changed.Raise();
+    }
 
     /// <summary>Stores a check. One that is out of sync takes its output along, so its deferral ends. Called under the lock.</summary>
     private void Set(LocalCheck check)

@@ -44,7 +44,10 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _mesh.RegisterSidecar("web", 21000);
         _mesh.RegisterSidecar("pay", 22000);
         Intend("allow");
-        _shared = new SharedFollowers((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this);
+        _shared = new SharedFollowers((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this)
+        {
+            Hub = new((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this),
+        };
         ProxySource source = ProxySource.In(new(_shared, "", "node-web-21000"), "web-21000");
         _plan = new FollowedPlan(source, _time, () => _changes.Writer.TryWrite(true));
         Assert.NotNull((await NextAsync()).Value);
@@ -75,7 +78,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _writes.Writer.TryWrite(true);
         Assert.True((await NextAsync()).IsPending);
 
-        _time.Advance(FollowedInputs.Patience);
+        _time.Advance(SubscriptionGroup.Patience);
         Followed<ProxyPlan> late = await NextAsync();
 
         Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
@@ -216,7 +219,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
         await AddUpstreamAndRootsAsync();
         ProxySetup? setup;
-        while ((setup = await envoy.ComposeAsync(inUse)) is null)
+        while ((setup = envoy.Compose(inUse)) is null)
             await PassAsync();
 
         Assert.Equal(MeshState.Json(denied), MeshState.Json(setup.Plan));
@@ -229,14 +232,14 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await using EnvoyInputs owned = envoy;
         _mesh.Apply(new DeregisterRequest("node-web-21000", "web-21000", "").Encode());
         await ShowAsync();
-        Assert.Null(await envoy.ComposeAsync(inUse));
+        Assert.Null(envoy.Compose(inUse));
 
         await AddUpstreamAndRootsAsync();
 
-        for (TimeSpan passed = default; passed < 4 * FollowedInputs.Patience; passed += s_pause)
+        for (TimeSpan passed = default; passed < 4 * SubscriptionGroup.Patience; passed += s_pause)
         {
             await PassAsync();
-            Assert.Null(await envoy.ComposeAsync(inUse));
+            Assert.Null(envoy.Compose(inUse));
         }
     }
 
@@ -308,7 +311,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         Intend("deny");
         await ShowAsync();
         ProxyPlan denied = envoy.Plan.Whole().Value!;
-        Assert.Null(await envoy.ComposeAsync(inUse));
+        Assert.Null(envoy.Compose(inUse));
         return (envoy, inUse, denied);
     }
 

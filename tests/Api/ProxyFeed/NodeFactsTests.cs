@@ -1,3 +1,4 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;

@@ -1,8 +1,9 @@
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Subscriptions;
 
 namespace Praetor.Core.Mesh.Supply;
 
-/// <summary>What the followers of a far cluster have. Each list is their last good one, and null if they never had any.</summary>
+/// <summary>What the subscriptions of a far cluster have. Each list is their last good one, and null if they never had any.</summary>
 /// <param name="Contact">What their last attempt says about the datacenter.</param>
 /// <param name="Instances">The instances there, or the result of the prepared query.</param>
 public sealed record FarReport(Contact Contact, IReadOnlyList<PlanEndpoint>? Instances)
@@ -12,6 +13,15 @@ public sealed record FarReport(Contact Contact, IReadOnlyList<PlanEndpoint>? Ins
 
     /// <summary>The SPIFFE ids in the result of a prepared query.</summary>
     public IReadOnlyList<string> Identities { get; init; } = [];
+
+    /// <summary>Returns what the last attempt of a subscription says about its datacenter. A refusal is a sign of life.</summary>
+    public static Contact ContactOf<T>(SubscriptionState<T> state) where T : class => state.Failure switch
+    {
+        null => state.IsPending ? Contact.Silent : Contact.Answers,
+        { Kind: FailureKind.DatacenterFailed } => Contact.Failed,
+        { Kind: FailureKind.UnknownDatacenter } => Contact.Absent,
+        var failure => failure == state.Refusal ? Contact.Answers : Contact.Silent,
+    };
 }
 
 /// <summary>All that a <see cref="FarSupply"/> decides from.</summary>

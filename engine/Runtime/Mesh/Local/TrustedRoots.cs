@@ -20,11 +20,6 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IRead
     /// <summary>Why there is no list yet.</summary>
     public const string NotReady = "CA has not finished initializing";
 
-    /// <summary>Asks for the list.</summary>
-    public static readonly WatchedQuestion<TrustedRoots> Question = new(Path, new(ViewKind.Roots, ""), static root =>
-        root.CertificateAuthority is { ActiveRoot: not null } all ? new(Of(all), all.RootsIndex) : new(new DatacenterFailure(NotReady)),
-        Read);
-
     /// <summary>The list is public. A subscription outlasts its last proxy, so that one which reconnects in an outage still gets it.</summary>
     public static readonly Topic<TrustedRoots> Topic = new(Path, SubscriptionPolicy.LastGood)
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;

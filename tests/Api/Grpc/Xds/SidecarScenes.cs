@@ -1,3 +1,4 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.State.Catalog;
 using static Praetor.Tests.Grpc.Xds.Scene;

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.State.Catalog;
 

@@ -1,8 +1,9 @@
 using Praetor.Api.Hosting;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Background;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime;
 using Praetor.Runtime.Routing;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Agent;
 using Praetor.Tests.Support;
 
@@ -70,15 +71,19 @@ public sealed class FailingDutyTests
     }
 
     [Fact]
-    public async Task An_input_of_a_proxy_is_followed_again_after_an_exception()
+    public async Task A_subscription_runs_again_after_an_exception()
     {
         int runs = 0;
-        await using var inputs = new FollowedInputs(_time);
-        inputs.Get<string>("leaf", "web", (_, _) => Interlocked.Increment(ref runs) == 1 ? throw _fault : Task.CompletedTask);
+        await using var hub = new SubscriptionHub(static (_, _) => throw new InvalidOperationException("it sends no request"), _time);
+        var topic = new Topic<string>("web", SubscriptionPolicy.LastGood)
+        {
+            Compute = (_, _) => Interlocked.Increment(ref runs) == 1 ? throw _fault : Task.CompletedTask,
+        };
+        using Subscriber<string> subscriber = hub.Subscribe(topic, "", static () => { });
         await AgentHarness.UntilAsync(() =>
         {
             _time.Advance(TimeSpan.FromSeconds(1));
             return Volatile.Read(ref runs) == 2;
-        }, "the input is not followed again");
+        }, "the subscription does not run again");
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;

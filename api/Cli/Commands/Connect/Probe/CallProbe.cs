@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Cli.Commands.Connect.Proxy;
 using Praetor.Api.Client;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
@@ -14,6 +15,8 @@ using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Runtime;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Transport.Http1;
 using LiveCluster = Praetor.Api.Proxy.Clusters.Cluster;
 
@@ -117,33 +120,33 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         };
         using var limit = time.Deadline(s_setupLimit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-        var inputs = new FollowedInputs(time);
-        await using (inputs.ConfigureAwait(false))
+        var changed = new ChangeSignal();
+        await using var hub = new SubscriptionHub(source.Ask, time);
+        using var inputs = new SubscriptionGroup(hub, "", changed.Raise);
+        var composer = new SetupComposer(source, inputs, ProxyFence.None);
+        Topic<ConfigVersion> config = ConfigVersion.TopicOf(source.ConfigRequest, view: null);
+        while (true)
         {
-            var follow = new Followers(source.Ask, time);
-            var composer = new SetupComposer(source, inputs, follow, ProxyFence.None);
-            while (true)
+            Task change = changed.Next;
+            inputs.BeginRound();
+            ProxyPlan? plan = inputs.Get("plan", config)
+                .Match(unknown: null, current: static version => version.Whole, stale: static _ => null, refused: null);
+            // The certificates of listeners are not needed, and may be files of another machine.
+            List<PlanCluster> clusters = [.. plan?.Clusters.Where(each => PlanWay.NameOf(each) == _way.Text("Cluster")) ?? []];
+            ProxySetup? setup = composer.Complete(
+                plan is null ? null : plan with { Kind = "", ExposesChecks = false, Listeners = [], Clusters = clusters }, null);
+            inputs.EndRound();
+            Error = inputs.Failures.FirstOrDefault()?.Text ?? (limit.IsCancellationRequested ? "the servers have not answered in time" : "");
+            if (Error.Length > 0)
+                return null;
+            if (setup is not null)
             {
-                inputs.BeginRound();
-                // The certificates of listeners are not needed, and may be files of another machine.
-                var plan = (ProxyPlan?)inputs.Get("plan", "plan", follow.Plan(source)).Value;
-                List<PlanCluster> clusters = [.. plan?.Clusters.Where(each => PlanWay.NameOf(each) == _way.Text("Cluster")) ?? []];
-                ProxySetup? setup = composer.Complete(
-                    plan is null ? null : plan with { Kind = "", ExposesChecks = false, Listeners = [], Clusters = clusters }, null);
-                await inputs.EndRoundAsync().ConfigureAwait(false);
-                Error = inputs.Failures.FirstOrDefault()?.Text
-                    ?? (limit.IsCancellationRequested ? "the servers have not answered in time" : "");
-                if (Error.Length > 0)
-                    return null;
-                if (setup is not null)
-                {
-                    IEnumerable<PlanCluster> failovers = plan!.Clusters.Where(static each => each.Members.Count > 0);
-                    return setup with { Plan = plan with { Clusters = [.. setup.Plan.Clusters, .. failovers] } };
-                }
-
-                await inputs.ChangeAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                cancellation.ThrowIfCancellationRequested();
+                IEnumerable<PlanCluster> failovers = plan!.Clusters.Where(static each => each.Members.Count > 0);
+                return setup with { Plan = plan with { Clusters = [.. setup.Plan.Clusters, .. failovers] } };
             }
+
+            await change.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
         }
     }
 

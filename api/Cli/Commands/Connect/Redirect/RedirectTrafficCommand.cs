@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Codec;
@@ -106,7 +107,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
     /// <summary>Rules for a family on which the proxy does not listen would cut all its connections.</summary>
     private async Task<bool> ListensOnIPv6Async(CliCall call, ConsulClient client, CancellationToken cancellation)
     {
-        ApiQuery query = new ApiQuery(ProxySource.PlanPath + ApiQuery.EscapePath(_proxy.Get(call.Flags)))
+        ApiQuery query = new ApiQuery(WantedPlan.Path + ApiQuery.EscapePath(_proxy.Get(call.Flags)))
             .WithOptional("node", _node.Get(call.Flags));
         using JsonDocument? plan = (await client.GetAsync(query, cancellation).ConfigureAwait(false)).ReadJson(out string? error);
         if (plan is null)

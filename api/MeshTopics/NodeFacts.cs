@@ -1,12 +1,15 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core.Background;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Agent;
+using Praetor.Runtime.Subscriptions;
 
-namespace Praetor.Api.ProxyFeed;
+namespace Praetor.Api.MeshTopics;
 
 /// <summary>What only the agent of a proxy knows (mesh 14). Immutable.</summary>
 /// <param name="Address">The agent's advertised address, from which its checks may come.</param>
@@ -17,8 +20,30 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     /// <summary>The id of the proxy follows.</summary>
     public const string Path = "/v1/internal/mesh/node/";
 
+    private static readonly SubscriptionPolicy s_policy = SubscriptionPolicy.LastGood.PolledEvery(TimeSpan.FromSeconds(1));
+
     /// <summary>True if the agent has no such proxy.</summary>
     public bool IsUnregistered { get; init; }
+
+    /// <summary>Returns the topic for a proxy in another process. Its route has no index.</summary>
+    public static Topic<NodeFacts> TopicOf(string id) => new(Path + Uri.EscapeDataString(id), s_policy) { FromBody = Read };
+
+    /// <summary>Returns the topic for a proxy that this agent configures. Its id is empty if it is on another node.</summary>
+    public static Topic<NodeFacts> TopicOf(LocalAgent agent, IReadOnlyList<string> domains, string id, TimeProvider time) => new(id, s_policy)
+    {
+        Sharing = Sharing.None,
+        Compute = async (subscription, stopping) =>
+        {
+            while (true)
+            {
+                Task change = agent.NextChange;
+                subscription.Publish(Of(agent, domains, id));
+                // Each result of any check is a change, and an agent may have thousands of proxies.
+                await time.Delay(s_policy.RequestPause, stopping).ConfigureAwait(false);
+                await change.WaitAsync(stopping).ConfigureAwait(false);
+            }
+        },
+    };
 
     /// <summary>Returns the facts for one proxy. Its id is empty if it is on another node.</summary>
     public static NodeFacts Of(LocalAgent agent, IReadOnlyList<string> domains, string id)
