@@ -105,7 +105,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         AccessJudge judge = ProxyJudge.Of(context, datacenter, services.Agent);
         HttpApi http = _http = HttpApi.Start(context, certificates, datacenter, agent, events,
             AgentDoctor.Start(context, certificates, datacenter, reload), proxies, judge, listeners);
-        proxies?.Start(services.Agent, datacenter.Followers);
+        proxies?.Start(services.Agent, datacenter.Subscriptions);
         _grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies, judge));
         IdleCompaction.StartForProcess(context.Duties, context.Memory);
 

@@ -12,7 +12,6 @@ using Praetor.Api.Http.Views;
 using Praetor.Api.Http.Watch;
 using Praetor.Api.MeshTopics;
 using Praetor.Api.Move;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -54,7 +53,6 @@ internal sealed class ClientAgent : IDatacenter
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
         Topics = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
         Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
-        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics) { Hub = Subscriptions });
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
             OnWritten = () => _views?.NoteWrite(isLocal: true),
@@ -82,8 +80,6 @@ internal sealed class ClientAgent : IDatacenter
     public ITopicSource? Topics { get; }
 
     public SubscriptionHub Subscriptions { get; }
-
-    public SharedFollowers Followers { get; }
 
     public ServerRuntime? Server => null;
 
@@ -126,7 +122,7 @@ internal sealed class ClientAgent : IDatacenter
         {
             ApiHandler forward = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync;
             ApiHandler? viewed = route.Path == WatchEndpoints.Path ? watches?.HandlerOf(route)
-                : route.Path == WantedPlan.Path && _views is not null ? new ViewPlans(_views, Followers).HandlerOf(route, forward)
+                : route.Path == WantedPlan.Path && _views is not null ? new ViewPlans(_views, Subscriptions).HandlerOf(route, forward)
                 : views?.HandlerOf(route, forward);
             return route with { Handler = viewed ?? forward, Rules = route.Rules.Forwarded() };
         });

@@ -4,7 +4,6 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Doctor;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -41,9 +40,6 @@ internal interface IDatacenter
 
     /// <summary>Runs the subscriptions of all proxies and gRPC programs at this agent.</summary>
     SubscriptionHub Subscriptions { get; }
-
-    /// <summary>Follows the inputs of all proxies and gRPC programs at this agent.</summary>
-    SharedFollowers Followers { get; }
 
     /// <summary>Returns the state of consensus; null on a client agent.</summary>
     Func<ConsensusStatus>? Consensus => Server is { } server ? () => server.Status : null;

@@ -4,6 +4,8 @@ using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.Mesh.Plans.Access;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.Subscriptions;
@@ -17,6 +19,36 @@ namespace Praetor.Api.MeshTopics;
 /// <summary>The topics of proxies and gRPC programs whose values have no file in this folder.</summary>
 internal static class ProxyTopics
 {
+    /// <summary>The name of a subject follows.</summary>
+    public const string AccessPath = "/v1/internal/mesh/access/";
+
+    /// <summary>This header has the percent-encoded id of the proxy that sends a request.</summary>
+    public const string ProxyHeader = "X-Praetor-Proxy";
+
+    /// <summary>This header has its node, if that is not the agent's.</summary>
+    public const string NodeHeader = "X-Praetor-Node";
+
+    private static readonly SubscriptionPolicy s_access = SubscriptionPolicy.Shared.PolledEvery(TimeSpan.FromSeconds(1));
+
+    /// <summary>An endpoint set that a layout names. Tokens share it only if a server lets them read the whole catalog.</summary>
+    public static Topic<EndpointSet> Endpoints(string name, bool readsCatalog) => new(name, SubscriptionPolicy.Shared)
+    {
+        View = new(ViewKind.EndpointSet, name),
+        FromState = static root => new((EndpointSet)root.Computed!),
+        // Many writes to an instance leave its endpoint as it is.
+        AreEqual = Enumerable.SequenceEqual,
+        Sharing = readsCatalog ? Sharing.AcrossTokens : Sharing.ByToken,
+        Accepts = readsCatalog ? static permissions => permissions.CatalogReadAll : null,
+    };
+
+    /// <summary>The intentions of a sidecar or a terminating gateway. Their route has no index.</summary>
+    public static Topic<ProxyAccess> Access(AccessSubject subject) => new(AccessPath + Uri.EscapeDataString(subject.Name), s_access)
+    {
+        View = new(ViewKind.Access, subject.Name),
+        FromState = static root => new((ProxyAccess)root.Computed!),
+        FromBody = static body => ProxyAccess.Read(body.Span),
+    };
+
     /// <summary>The discovery chain of a service that gRPC programs call.</summary>
     public static Topic<DiscoveryChain> Chain(string service) =>
         new($"/v1/discovery-chain/{Uri.EscapeDataString(service)}", SubscriptionPolicy.GrpcPrograms)

@@ -1,3 +1,4 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Proxies;
@@ -73,9 +74,6 @@ internal sealed class EndedEnvoy(IEnvoyStream stream) : IEnvoyStream
 /// <summary>What an agent reports to the leader about one Envoy (mesh 14). Its size is bounded.</summary>
 internal static class EnvoyReport
 {
-    /// <summary>The id of the proxy follows.</summary>
-    public const string Path = "/v1/internal/mesh/envoy/";
-
     private const int MaxNames = 50;
     private const int MaxNameLength = 128;
     private const int MaxTexts = 20;

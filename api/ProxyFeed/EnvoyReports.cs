@@ -29,7 +29,6 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
 
     private static readonly Backoff s_backoff = new(Look, Interval) { Jitter = (0.75, 1) };
 
-    private readonly Followers _calls = new(ask, time);
     private readonly long _start = time.GetTimestamp();
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
@@ -110,7 +109,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         byte[] hash = SHA256.HashData(request.Body.Span);
         if (!isDue && hash.AsSpan().SequenceEqual(entry.Hash))
             return;
-        Task<DatacenterAnswer> sent = _calls.AskAsync(request, stopping).AsTask();
+        Task<DatacenterAnswer> sent = request.SendAsync(ask, time, stopping).AsTask();
         await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.ThrowIfCancellationRequested();
         DatacenterAnswer? answer = sent.IsCompletedSuccessfully ? await sent.ConfigureAwait(false) : null;

@@ -114,7 +114,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         _following = new Duties(time);
         _ = _following.Loop("proxy setup", stopping => RunAsync(source, stopping));
         if (source.Reports)
-            _ = _following.Loop("proxy reports", end => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(end));
+            _ = _following.Loop("proxy reports", end => new LiveReports(this, source, time).RunAsync(end));
     }
 
     /// <summary>Completes when no further setup will be used or kept.</summary>
@@ -152,42 +152,38 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         var presence = new ProxyPresence();
         await using SubscriptionHub? own = source.Agent is null ? new(source.Ask, time) : null;
         SubscriptionHub hub = own ?? source.Agent!.Subscriptions;
-        var inputs = new ProxyInputs(source, fence, hub, changed.Raise, changed.Raise);
-        IRefusalGuard guard = source.Agent is null ? new OutsideGuard(source, time, changed.Raise)
+        using var inputs = new ProxyInputs(source, fence, hub, changed.Raise, changed.Raise);
+        using IRefusalGuard guard = source.Agent is null ? new OutsideGuard(source, hub, changed.Raise)
             : new InsideGuard(source, time, changed.Raise);
-        await using (inputs.ConfigureAwait(false))
-        await using (guard.ConfigureAwait(false))
+        if (_inUse is not null)
+            inputs.Plan.Tell(new PlanEvent.Recalled(_inUse.Plan));
+        ProxyPlan? lastPlan = null;
+        ProxySetup? given = _inUse;
+        var pace = new LoopPace(time, stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
-            if (_inUse is not null)
-                inputs.Plan.Tell(new PlanEvent.Recalled(_inUse.Plan));
-            ProxyPlan? lastPlan = null;
-            ProxySetup? given = _inUse;
-            var pace = new LoopPace(time, stopping);
-            while (await pace.NextRoundAsync().ConfigureAwait(false))
+            Task change = changed.Next;
+            ShownOffer offer = inputs.Plan.Offer();
+            ProxySetup? setup = inputs.Compose(offer, _inUse, lastPlan, presence, guard.IsRegistered);
+            if (setup is not null && offer.Plan is not null)
             {
-                Task change = changed.Next;
-                Followed<ProxyPlan> offer = inputs.Plan.Offer();
-                ProxySetup? setup = inputs.Compose(offer, _inUse, lastPlan, presence, guard.IsRegistered);
-                if (setup is not null && offer.Value is not null)
-                {
-                    inputs.Plan.Tell(new PlanEvent.Taken());
-                    lastPlan = offer.Value;
-                }
-
-                given = setup ?? given;
-                ProxySetup? guarded = given is null ? null : guard.Step(inputs.Plan.Answer, given);
-                bool isForgotten = presence.State == Presence.Forgotten;
-                if (guarded is not null && (setup is not null || guard.Refusal.IsRefused))
-                    await (isForgotten || guard.Refusal.IsClosed ? CloseAsync(guarded) : UseAsync(guarded)).ConfigureAwait(false);
-                _isForgotten = isForgotten;
-                _mark = guard.Mark;
-                NoteStanding(offer, guard.Refusal);
-                if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
-                    Note(source.Id, ProblemsOf(offer, inputs, isForgotten));
-                if (setup is not null)
-                    await time.Delay(s_shortestPause, stopping).ConfigureAwait(false);
-                await KeepWhileAsync(change.WaitAsync(stopping)).ConfigureAwait(false);
+                inputs.Plan.Tell(new PlanEvent.Taken());
+                lastPlan = offer.Plan;
             }
+
+            given = setup ?? given;
+            ProxySetup? guarded = given is null ? null : guard.Step(inputs.Plan.Answer, given);
+            bool isForgotten = presence.State == Presence.Forgotten;
+            if (guarded is not null && (setup is not null || guard.Refusal.IsRefused))
+                await (isForgotten || guard.Refusal.IsClosed ? CloseAsync(guarded) : UseAsync(guarded)).ConfigureAwait(false);
+            _isForgotten = isForgotten;
+            _mark = guard.Mark;
+            NoteStanding(offer, guard.Refusal);
+            if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
+                Note(source.Id, ProblemsOf(offer, inputs, isForgotten));
+            if (setup is not null)
+                await time.Delay(s_shortestPause, stopping).ConfigureAwait(false);
+            await KeepWhileAsync(change.WaitAsync(stopping)).ConfigureAwait(false);
         }
     }
 
@@ -201,7 +197,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         await UseAsync(setup with { Plan = setup.Plan with { Listeners = [.. setup.Plan.Listeners.Where(IsOpen)] } }).ConfigureAwait(false);
     }
 
-    private void NoteStanding(Followed<ProxyPlan> offer, ProxyRefusal refusal)
+    private void NoteStanding(ShownOffer offer, ProxyRefusal refusal)
     {
         bool isSame = _inUse is null || _hashed.SequenceEqual(_inUse.Plan.Listeners);
         IReadOnlyList<string> intentions = isSame ? _standing.Intentions : ProxyAccess.Of(_inUse!.Plan).Hashes;
@@ -213,11 +209,11 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         };
     }
 
-    private ProxyProblem[] ProblemsOf(Followed<ProxyPlan> offer, ProxyInputs inputs, bool isForgotten)
+    private ProxyProblem[] ProblemsOf(ShownOffer offer, ProxyInputs inputs, bool isForgotten)
     {
         ProxyProblem?[] all =
         [
-            offer.ProblemOf("plan", ProblemKind.Plan),
+            offer.Problem,
             isForgotten ? FeedLog.Forgotten : null,
             _standing.Refusal is { } refusal ? FeedLog.Refused(refusal) : null,
             .. inputs.Failures,

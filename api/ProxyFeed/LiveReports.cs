@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
@@ -14,11 +15,8 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>Tells the leader how one proxy is doing (mesh 14). A lost report changes nothing for the traffic.</summary>
-internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers calls, TimeProvider time)
+internal sealed class LiveReports(FedProxy proxy, ProxySource source, TimeProvider time)
 {
-    /// <summary>The id of the proxy follows.</summary>
-    public const string Path = "/v1/internal/mesh/report/";
-
     /// <summary>Of each list. Upstreams with errors come first.</summary>
     private const int MaxItems = 200;
 
@@ -62,8 +60,10 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             reported = trouble;
             DatacenterRequest report = ReportOf(status, plan, problems, closed, standing);
             // A refused token cannot report that. For a proxy outside the agent, RefusedAskers does.
-            Followers sender = standing.Refusal is not null && source.Agent is { } agent ? agent.Shared.Of(agent.OwnToken()) : calls;
-            await ((Task)sender.AskAsync(report, stopping).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ValueTask<DatacenterAnswer> sent = standing.Refusal is not null && source.Agent is { } agent
+                ? agent.Subscriptions.SendAsync(report, agent.OwnToken(), stopping)
+                : report.SendAsync(source.Ask, time, stopping);
+            await ((Task)sent.AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

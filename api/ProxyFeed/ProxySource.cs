@@ -75,25 +75,24 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 
     /// <summary>Returns the source of a proxy that is fed inside an agent.</summary>
     public static ProxySource In(FeedingAgent agent, string id) =>
-        new(id, agent.Shared.Of(agent.Token).AskAsync) { Agent = agent, Node = agent.Node };
+        new(id, (request, cancellation) => agent.Subscriptions.SendAsync(request, agent.Token, cancellation))
+        {
+            Agent = agent,
+            Node = agent.Node,
+        };
 
     public override string ToString() => Id;
-
-    /// <summary>Returns the ways to follow its inputs.</summary>
-    public Followers FollowersOf(TimeProvider time) => Agent?.Shared.Of(Agent.Token) ?? new Followers(Ask, time);
 }
 
 /// <summary>What an agent gives to the feed of one proxy.</summary>
-/// <param name="Shared">The agent's followers.</param>
+/// <param name="Subscriptions">Those of the agent.</param>
 /// <param name="Token">Of the proxy. Secret.</param>
 /// <param name="Node">Of the proxy.</param>
 /// <param name="Facts">Returns the topic of what only the agent knows. Optional.</param>
-internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string Node, Func<Topic<NodeFacts>>? Facts = null)
+internal sealed record FeedingAgent(SubscriptionHub Subscriptions, string Token, string Node, Func<Topic<NodeFacts>>? Facts = null)
 {
     /// <summary>Returns the agent's own token, which reads the intentions while that of the proxy is refused. Secret.</summary>
     public Func<string> OwnToken { get; init; } = static () => "";
-
-    public SubscriptionHub Subscriptions => Shared.Hub;
 
     public override string ToString() => Node;
 }

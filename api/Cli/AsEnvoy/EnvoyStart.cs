@@ -5,6 +5,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Grpc.Bootstrap;
 using Praetor.Api.Hosting;
 using Praetor.Api.Logging;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
@@ -52,7 +53,7 @@ internal static partial class EnvoyStart
         using (client)
         {
             if (file.NodeName.Length > 0)
-                client.Headers[ProxyNeeds.NodeHeader] = Uri.EscapeDataString(file.NodeName);
+                client.Headers[ProxyTopics.NodeHeader] = Uri.EscapeDataString(file.NodeName);
             // As with Envoy, standard output is left to access logs.
             using var log = new AgentLog([io.StandardError], arguments.Level, json: false, io.Time);
             log.Start();

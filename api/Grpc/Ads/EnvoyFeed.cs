@@ -92,18 +92,19 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             CloseGuarded(FeedLog.Unplanned);
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         // Drop what is kept for a refused token now: in a later outage of the servers it could not be checked again.
         if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
             Revoke(client.Token);
         else if (client.EndCode == StatusCode.Aborted)
             Revoke(_admission.ReaderToken);
-        await StopFollowingAsync().ConfigureAwait(false);
+        StopFollowing();
         _admission.Dispose();
         _unplanned.Dispose();
         if (_hasTakenOver)
             parts.OwnProxies!.Resume(client.Node.Id);
+        return default;
     }
 
     private async ValueTask SupplyAsync(CancellationToken ending)
@@ -121,7 +122,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_admission.Borrowing is { } borrowing)
             Revoke(borrowing.RefusedToken);
         if (_inputs is not null && (reader is null || _isAskedToKeep || !_inputs.AreFor(token, reader)))
-            await StopFollowingAsync().ConfigureAwait(false);
+            StopFollowing();
         if (reader is null)
             return;
         if (_inputs is null)
@@ -171,13 +172,13 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             _servedFor = null;
     }
 
-    private async ValueTask StopFollowingAsync()
+    private void StopFollowing()
     {
         _inputs?.LeaveStream();
         if (_servedFor is not null)
             parts.Kept.Keep(_admission.Request, _servedFor, new KeptInputs(_inputs!, _inUse!));
-        else if (_inputs is not null)
-            await _inputs.DisposeAsync().ConfigureAwait(false);
+        else
+            _inputs?.Dispose();
         (_inputs, _servedFor, _isAskedToKeep) = (null, null, false);
     }
 
@@ -199,7 +200,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         client.Wake();
     }
 
-    private void FollowPlan(FollowedPlan plan)
+    private void FollowPlan(ConfigSubscription plan)
     {
         long nowUs = client.NowUs;
         if (XdsPacing.EndpointsAt(nowUs, _endpointsSentUs) is var atUs && atUs > nowUs)

@@ -7,13 +7,13 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Runtime.Acl;
-using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>All that is followed for one Envoy with one token and its rights. For one caller at a time.</summary>
-internal sealed class EnvoyInputs : IAsyncDisposable
+internal sealed class EnvoyInputs : IDisposable
 {
     private readonly string _token;
     private readonly Caller _reader;
@@ -35,7 +35,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         (_token, _reader, _planChanged, _othersChanged) = (token, reader, planChanged, othersChanged);
         string localId = request.Node == parts.Request.Node ? request.Id : "";
         var agent = new FeedingAgent(
-            parts.Followers, token, request.Node, () => NodeFacts.TopicOf(parts.Agent, parts.Domains, localId, parts.Time));
+            parts.Subscriptions, token, request.Node, () => NodeFacts.TopicOf(parts.Agent, parts.Domains, localId, parts.Time));
         ProxySource source = ProxySource.In(agent, request.Id) with
         {
             IsForEnvoy = true,
@@ -48,7 +48,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         _inputs = new ProxyInputs(source, ProxyFence.None, agent.Subscriptions, () => _planChanged(), () => _othersChanged?.Invoke());
     }
 
-    public FollowedPlan Plan => _inputs.Plan;
+    public ConfigSubscription Plan => _inputs.Plan;
 
     /// <summary>Whether the catalog had the proxy at the last setup. Null if that could not be told.</summary>
     public bool? IsInCatalog { get; private set; }
@@ -75,27 +75,27 @@ internal sealed class EnvoyInputs : IAsyncDisposable
 
     /// <summary>Returns the plan that an Envoy may use; null while there is none.</summary>
     /// <exception cref="PermissionDeniedException">The token is refused.</exception>
-    public static ProxyPlan? PlanOf(Followed<ProxyPlan> state) => state switch
+    public static ProxyPlan? PlanOf(ShownOffer state) => state switch
     {
         { Failure: { Rejection: Rejection.Forbidden } refusal } => throw new PermissionDeniedException(refusal.Text),
-        _ => state.Value,
+        _ => state.Plan,
     };
 
     /// <summary>Returns the newest setup; null while an input is missing.</summary>
     public ProxySetup? Compose(ProxySetup? inUse)
     {
-        Followed<ProxyPlan> offer = Plan.Offer();
+        ShownOffer offer = Plan.Offer();
         bool isMissing = offer.Failure?.Rejection is Rejection.NotFound;
         IsInCatalog = isMissing || offer.Failure is null ? !isMissing : null;
         // The catalog gets a new registration a moment after the agent. That is no failure.
-        _planFailure = inUse is null && isMissing ? null : offer.ProblemOf("plan", ProblemKind.Plan);
+        _planFailure = inUse is null && isMissing ? null : offer.Problem;
         // A round without a plan would drop the certificates.
         if (PlanOf(offer) is null && inUse is not null)
             return null;
         return _inputs.Compose(offer, inUse);
     }
 
-    public ValueTask DisposeAsync() => _inputs.DisposeAsync();
+    public void Dispose() => _inputs.Dispose();
 
     /// <summary>Takes each offer in the place of the Envoy that has left.</summary>
     private void KeepUp()

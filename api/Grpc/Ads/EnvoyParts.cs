@@ -7,6 +7,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -45,7 +46,7 @@ internal sealed class EnvoyParts
 
     public LeafGauges? Leaves { get; init; }
 
-    public required SharedFollowers Followers { get; init; }
+    public required SubscriptionHub Subscriptions { get; init; }
 
     public required AccessJudge Judge { get; init; }
 

@@ -3,6 +3,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -41,7 +42,7 @@ internal sealed class KeptEnvoys(
     {
         (Key key, var entry) = (KeyOf(proxy), new Entry(tokens) { Inputs = inputs });
         const string Duty = "review of an Envoy's inputs";
-        entry.Timer = _duties.Timer(Duty, () => _duties.Track(Duty, ReviewAsync(key, entry))).Every(SharedFollowers.Linger);
+        entry.Timer = _duties.Timer(Duty, () => _duties.Track(Duty, ReviewAsync(key, entry))).Every(SubscriptionHub.Linger);
         Put(key, entry);
     }
 

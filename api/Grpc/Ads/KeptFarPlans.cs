@@ -6,6 +6,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Storage;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -160,7 +161,7 @@ internal sealed class KeptFarPlans : IAsyncDisposable
         if (_isReviewerSet || _entries.Count == 0)
             return;
         _isReviewerSet = true;
-        _reviewer.Change(SharedFollowers.Linger, Timeout.InfiniteTimeSpan);
+        _reviewer.Change(SubscriptionHub.Linger, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Drops the entries that are over, renews the time in those of the catalog, and repeats a failed write.</summary>

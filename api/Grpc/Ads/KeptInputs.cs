@@ -43,7 +43,7 @@ internal sealed class KeptInputs(EnvoyInputs inputs, ProxySetup inUse)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         if (isEnd)
-            await inputs.DisposeAsync().ConfigureAwait(false);
+            inputs.Dispose();
         _hasEnded |= isEnd;
         try
         {

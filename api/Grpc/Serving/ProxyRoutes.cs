@@ -23,7 +23,7 @@ internal sealed class ProxyRoutes
         new("GET", NodeFacts.Path, [], MustBeInPlan: false),
         new("GET", GivenMarks.Path, ["subject"], MustBeInPlan: false),
         new("PUT", GivenMarks.Path, ["node"], MustBeInPlan: false),
-        new("PUT", LiveReports.Path, ["node"], MustBeInPlan: false),
+        new("PUT", OwnReport.Path, ["node"], MustBeInPlan: false),
         new("GET", TrustedRoots.Path, ["index", "wait"], MustBeInPlan: false),
         new("PUT", LeafRequests.Target, []),
         new("GET", "/v1/config/", ["index", "wait"]),
@@ -85,14 +85,14 @@ internal sealed class ProxyRoutes
         if (allowed.Parameters.Count(query.Has) != query.Count
             || (allowed.Parameters.Contains("connect") && query.Get("connect") != "true"))
             return new Refusal(403, "a proxy does not ask with these parameters; use the port of the HTTP API");
-        string node = allowed.MustBeInPlan ? Uri.UnescapeDataString(request.Header(ProxyNeeds.NodeHeader)) : query.Get("node");
+        string node = allowed.MustBeInPlan ? Uri.UnescapeDataString(request.Header(ProxyTopics.NodeHeader)) : query.Get("node");
         if (!_isServer && node.Length > 0 && !node.Equals(request.Options.NodeName, StringComparison.OrdinalIgnoreCase))
             return new Refusal(403, "a client agent serves only the proxies of its own node");
         if (!allowed.MustBeInPlan)
             return null;
-        string id = Uri.UnescapeDataString(request.Header(ProxyNeeds.ProxyHeader));
+        string id = Uri.UnescapeDataString(request.Header(ProxyTopics.ProxyHeader));
         if (id.Length == 0)
-            return new Refusal(403, $"a gRPC port answers this only to a proxy that names itself in {ProxyNeeds.ProxyHeader}");
+            return new Refusal(403, $"a gRPC port answers this only to a proxy that names itself in {ProxyTopics.ProxyHeader}");
         try
         {
             SigningRequest? csr = allowed.Path == LeafRequests.Target

@@ -66,7 +66,7 @@ internal sealed class XdsServing : IAsyncDisposable
             TcpIdleTimeoutNs = config.Mesh.TcpIdleTimeout == MeshSettings.DefaultTcpIdleTimeout ? 0
                 : config.Mesh.TcpIdleTimeout is { Ticks: > 0 } idle ? idle.Ticks * TimeSpan.NanosecondsPerTick : -1,
             Leaves = context.Leaves,
-            Followers = _parts.Datacenter.Followers,
+            Subscriptions = _parts.Datacenter.Subscriptions,
             Judge = _parts.Judge,
             Kept = _kept = new KeptEnvoys((node, id) => IsNeeded(server, node, id), _parts.Datacenter.Callers, context.Time, _farPlans),
             FarPlans = _farPlans,

@@ -80,7 +80,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     }
 
     /// <summary>Starts to follow the registrations.</summary>
-    public void Start(LocalAgent agent, SharedFollowers followers)
+    public void Start(LocalAgent agent, SubscriptionHub subscriptions)
     {
         // Kept a second time, to drain before the parts that have started since then stop.
         _context.Keep(this);
@@ -92,7 +92,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             // Also after a failure, which has lost the ids of its match.
             WakeForAll();
             await foreach (var change in _changes.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
-                await MatchAsync(agent, followers).ConfigureAwait(false);
+                await MatchAsync(agent, subscriptions).ConfigureAwait(false);
         });
     }
 
@@ -248,7 +248,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             return _envoys.ContainsKey(id);
     }
 
-    private async Task MatchAsync(LocalAgent agent, SharedFollowers followers)
+    private async Task MatchAsync(LocalAgent agent, SubscriptionHub subscriptions)
     {
         SortedSet<string>? ids;
         TaskCompletionSource? matched;
@@ -256,7 +256,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             (ids, matched, _changed, _matched) = (_changed, _matched, new SortedSet<string>(StringComparer.Ordinal), null);
         try
         {
-            await MatchAsync(agent, followers, ids).ConfigureAwait(false);
+            await MatchAsync(agent, subscriptions, ids).ConfigureAwait(false);
         }
         finally
         {
@@ -264,7 +264,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         }
     }
 
-    private async Task MatchAsync(LocalAgent agent, SharedFollowers followers, SortedSet<string>? ids)
+    private async Task MatchAsync(LocalAgent agent, SubscriptionHub subscriptions, SortedSet<string>? ids)
     {
         LocalSnapshot local = agent.Snapshot;
         bool hasLapsed = _claims.Prune(id => agent.Snapshot.Services.ContainsKey(id));
@@ -303,7 +303,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             if (!_proxies.ContainsKey(id))
                 FeedLog.RunsHere(_context.LogOf("proxy"), id);
             Topic<NodeFacts> Facts() => NodeFacts.TopicOf(agent, _context.Config.Dns.Domains, id, _context.Time);
-            var feeding = new FeedingAgent(followers, token, _context.Config.NodeName, Facts) { OwnToken = () => _context.Tokens.OfAgent };
+            var feeding = new FeedingAgent(subscriptions, token, _context.Config.NodeName, Facts) { OwnToken = () => _context.Tokens.OfAgent };
             ProxySource source = ProxySource.In(feeding, id) with
             {
                 RootChangeSpread = _context.Config.Mesh.RootChangeSpread,

@@ -12,7 +12,7 @@ internal static class ProxyJudge
     {
         var keys = new AccessKeys(
             context.Config.DataDirectory, () => datacenter.Server?.Root.CertificateAuthority.SigningKey ?? default, context.LogOf("proxy"));
-        return new AccessJudge(keys, datacenter.Followers, () => context.Tokens.OfAgent, Find);
+        return new AccessJudge(keys, datacenter.Subscriptions, () => context.Tokens.OfAgent, Find);
 
         ServiceRecord? Find(string node, string id)
         {

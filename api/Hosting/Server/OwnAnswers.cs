@@ -23,12 +23,9 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting.Server;
 
-/// <summary>Answers the requests of a server's own parts by their types, with the rights of their tokens. Thread-safe.</summary>
-internal sealed class OwnAnswers(AgentContext context, ApiServices services, ServerTopics topics)
+/// <summary>Takes the writes of a server's own parts by their types, and passes on their remote requests. Thread-safe.</summary>
+internal sealed class OwnAnswers(AgentContext context, ApiServices services)
 {
-    /// <summary>A part asks for a topic only until its watch is open again, so that need not be a blocking query.</summary>
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
-
     private string Node => services.Options.NodeName;
 
     /// <summary>A <see cref="DatacenterCall"/>.</summary>
@@ -42,16 +39,11 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
                 return DatacenterAnswer.Failed(off.Text);
             if (request is OwnReport && !services.Runtime.IsReadyLeader)
                 return await new OwnRequests(AskLeaderAsync, Node).SendAsync(request, cancellation);
-            if (request.Wait > TimeSpan.Zero)
-                await context.Time.Delay(s_pollInterval, cancellation);
-            // A server that has not applied its log may lack a token, or have its old rights.
-            StateRoot root = await services.Runtime.ReadAsync(
-                request.Method == "GET" ? ReadConsistency.Default : ReadConsistency.Stale, cancellation);
+            StateRoot root = await services.Runtime.ReadAsync(ReadConsistency.Stale, cancellation);
             Caller caller = await services.Callers.CallerAsync(request.Token, cancellation);
             return request switch
             {
                 CoordinateReport report => Take(report.Place, caller),
-                WatchedQuestion { Topic: { } topic } question => question.AnswerIn(topics.Read(root, topic, caller), root.Index),
                 OwnReport report => Take(report, root, caller),
                 WantedCertificate wanted =>
                     new DatacenterAnswer<IssuedCertificate>(await services.Issuer.SignAsync(wanted.Csr, caller, cancellation), root.Index),

@@ -12,7 +12,6 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -68,7 +67,6 @@ internal sealed class ServerAgent : IDatacenter
         Calls = calls;
         Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
         Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
-        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics) { Hub = Subscriptions });
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
@@ -116,8 +114,6 @@ internal sealed class ServerAgent : IDatacenter
     public ITopicSource? Topics { get; }
 
     public SubscriptionHub Subscriptions { get; }
-
-    public SharedFollowers Followers { get; }
 
     public ServerRuntime? Server => _server;
 
@@ -253,7 +249,7 @@ internal sealed class ServerAgent : IDatacenter
         var budgets = new HttpBudgets(options, _context.Memory);
         ApiServices forAgents = ServicesOf(forwarded, budgets, _tokens.Callers, static () => "", standIns: null);
         var ofAgents = new ForwardedHttp(new ApiApplication(forAgents, reachable));
-        _answers = new OwnAnswers(_context, forAgents, (ServerTopics)Topics!);
+        _answers = new OwnAnswers(_context, forAgents);
         _callee.Http = (request, cancelled) => ofAgents.AnswerAsync(request, _loss, cancelled);
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = ofAgents;

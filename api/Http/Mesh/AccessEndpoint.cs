@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
@@ -13,7 +14,7 @@ internal sealed class AccessEndpoint(PlanRequest settings)
     /// <summary>Maps the route.</summary>
     public void Map(RouteTable routes) =>
         // GET /v1/internal/mesh/access/: Returns the intentions that a sidecar or a terminating gateway should have.
-        routes.Map("GET", AccessWatch.Path, AnswerAsync, RouteRules.State);
+        routes.Map("GET", ProxyTopics.AccessPath, AnswerAsync, RouteRules.State);
 
     private async ValueTask AnswerAsync(ApiRequest request)
     {

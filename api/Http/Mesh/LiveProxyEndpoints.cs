@@ -2,6 +2,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Integrations.Kubernetes;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Acl;
@@ -43,9 +44,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         // Reports write no state, and must not use up the limit of real writes.
         RouteRules free = RouteRules.State with { IsLimited = false };
         // PUT /v1/internal/mesh/report/: Takes the report of a built-in proxy about its state.
-        routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, false)), free);
+        routes.Map("PUT", OwnReport.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, false)), free);
         // PUT /v1/internal/mesh/envoy/: Takes the report of an agent about an Envoy.
-        routes.Map("PUT", EnvoyReport.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, true)), free);
+        routes.Map("PUT", OwnReport.EnvoyPath, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, true)), free);
         // GET /v1/internal/mesh/live/: Lists the newest reports of the proxies of a service.
         routes.Map("GET", "/v1/internal/mesh/live/", request => RequestForwarder.AtLeaderAsync(request, ListAsync), RouteRules.State);
         // GET /v1/internal/mesh/troubles: Lists what is wrong in the mesh, the worst first.

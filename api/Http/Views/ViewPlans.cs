@@ -1,11 +1,14 @@
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
 using Praetor.Runtime;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Http.Views;
@@ -14,7 +17,7 @@ namespace Praetor.Api.Http.Views;
 /// Lets proxies with a process of their own wait for the changes of their plans at a client agent, so that they share its endpoint
 /// sets. A server answers their first request, and all while something fails. Thread-safe.
 /// </summary>
-internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
+internal sealed class ViewPlans(ViewFollower views, SubscriptionHub hub)
 {
     private static readonly string[] s_parameters = ["since", "index", "wait", "node"];
 
@@ -23,19 +26,32 @@ internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
     {
         // Other clients than proxies may rely on a rising index.
         bool waits = s_parameters.Count(request.Query.Has) == request.Query.Count && request.Query.HasValue("since")
-            && request.Header(ProxyNeeds.ProxyHeader).Length > 0 && route.Rules.Admits(request, out _) && request.ReadOptions.Index > 0;
+            && request.Header(ProxyTopics.ProxyHeader).Length > 0 && route.Rules.Admits(request, out _) && request.ReadOptions.Index > 0;
         if (!waits || !await TryAnswerAsync(request).ConfigureAwait(false))
             await forward(request).ConfigureAwait(false);
     };
 
-    /// <summary>A proxy that keeps up has the plan before the newest.</summary>
-    private static Follower<Step> Versions(Follower<ProxyPlan> plans) => (publish, stopping) =>
+    /// <summary>Publishes each config with the one before, which a proxy that keeps up has.</summary>
+    private async Task PublishAsync(ProxySource source, Subscription<Step> subscription, CancellationToken stopping)
     {
+        var changed = new ChangeSignal();
+        using var config = new ConfigSubscription(source, hub, changed.Raise);
         Step? last = null;
-        return plans(state => publish(state is { Value: { } plan, Failure: null }
-            ? new(last = new Step(last?.Plan, PlannedProxy.Of(plan)))
-            : new(null, state.Failure)), stopping);
-    };
+        var pace = new LoopPace(hub.Time, stopping);
+        while (await pace.NextRoundAsync().ConfigureAwait(false))
+        {
+            Task change = changed.Next;
+            if (config.Whole() is { IsPending: false } offer)
+            {
+                if (offer.Failure is null)
+                    last = new Step(last?.Plan, PlannedProxy.Of(offer.Plan!));
+                subscription.Publish(last, offer.Failure);
+                await hub.Time.Delay(SubscriptionPolicy.ProxyConfig.RequestPause, stopping).ConfigureAwait(false);
+            }
+
+            await change.WaitAsync(stopping).ConfigureAwait(false);
+        }
+    }
 
     private async Task<bool> TryAnswerAsync(ApiRequest request)
     {
@@ -49,15 +65,22 @@ internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
             || (view.Content ?? await views.BeginAsync(view, ViewAnswers.SnapshotLimit).ConfigureAwait(false))
             is not { Root.Computed: PlanLayout { Plan: not null } })
             return false;
-        (var changed, ProxySource source) = (new ChangeSignal(), ProxySource.In(new FeedingAgent(followers, token, node), request.Tail));
-        var input = new SharedInput<Step>($"plan {token.Length} {token} {topic.Name}", by => Versions(by.Plan(source)));
-        using SharedFollowers.Member<Step> member = followers.Join(input, token, _ => changed.Raise());
+        var changed = new ChangeSignal();
+        ProxySource source = ProxySource.In(new FeedingAgent(hub, token, node), request.Tail);
+        var steps = new Topic<Step>(topic.Name, SubscriptionPolicy.Shared)
+        {
+            Compute = (subscription, stopping) => PublishAsync(source, subscription, stopping),
+            Lingers = true,
+        };
+        using Subscriber<Step> subscriber = hub.Subscribe(steps, token, changed.Raise);
         using var limit = request.Services.Time.Deadline(request.ReadOptions.Wait);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, limit.Token);
         for (bool hasWaited = false; ; hasWaited = true)
         {
-            (Task change, Followed<Step> state, bool isOver) = (changed.Next, member.Latest, over.IsCancellationRequested);
-            Step? step = state.Value;
+            Task change = changed.Next;
+            SubscriptionState<Step> state = subscriber.Latest;
+            bool isOver = over.IsCancellationRequested;
+            Step? step = state.Match(unknown: null, current: static each => each, stale: static _ => null, refused: null);
             // A layout that is not known here may be newer than the view, and have a deny.
             if (view.End != ViewEnd.None || state.Failure is not null
                 || (step is null ? isOver : !step.Plan.HasLayoutOf(since) && step.Before?.HasLayoutOf(since) != true))

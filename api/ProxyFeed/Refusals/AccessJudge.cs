@@ -2,20 +2,21 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.ProxyFeed.Refusals;
 
 /// <summary>Marks the intentions of the proxies outside an agent, and judges these marks after a refusal. Thread-safe.</summary>
 /// <param name="keys">Make the marks.</param>
-/// <param name="followers">Of the agent.</param>
+/// <param name="subscriptions">Of the agent.</param>
 /// <param name="agentToken">Returns its token. Secret.</param>
 /// <param name="find">Returns a registration by its node and id, from the agent or else from a server's catalog; or null.</param>
 internal sealed class AccessJudge(
-    AccessKeys keys, SharedFollowers followers, Func<string> agentToken, Func<string, string, ServiceRecord?> find)
+    AccessKeys keys, SubscriptionHub subscriptions, Func<string> agentToken, Func<string, string, ServiceRecord?> find)
 {
     private readonly KnownAccess _known = new();
 
-    public SharedFollowers Followers => followers;
+    public SubscriptionHub Subscriptions => subscriptions;
 
     /// <summary>Reads the intentions of refused proxies, and reports them. Secret.</summary>
     public string AgentToken => agentToken();
@@ -40,14 +41,14 @@ internal sealed class AccessJudge(
     /// <param name="id">Of the proxy.</param>
     /// <param name="mark">What it has shown.</param>
     /// <param name="deniesByDefault">See <see cref="ProxySource.DeniesByDefault"/>.</param>
-    /// <param name="changed">Called on any thread, under a lock.</param>
+    /// <param name="changed">Called on any thread.</param>
     public WatchedMark? Watch(string id, AccessMark mark, bool deniesByDefault, Action changed)
     {
         if (keys.Of(mark, id) is not { } key)
             return null;
         var comparison = new AccessComparison(key, mark);
         _known.Of(mark.Subject).ForEach(comparison.Learn);
-        return new(comparison, new AccessWatch(followers, agentToken, mark.Subject, changed) { DeniesByDefault = deniesByDefault });
+        return new(comparison, new AccessWatch(subscriptions, agentToken, mark.Subject, changed) { DeniesByDefault = deniesByDefault });
     }
 }
 
@@ -69,9 +70,8 @@ internal sealed class WatchedMark(AccessComparison comparison, AccessWatch watch
     /// <summary>Returns the verdict; null until the first attempt to read the intentions has ended.</summary>
     public MarkVerdict? Judge()
     {
-        Followed<ProxyAccess> read = watch.Read();
-        if (read.Value is not { } present)
-            return read.IsPending ? null : MarkVerdict.Unknown;
+        if (watch.Read(out bool isPending) is not { } present)
+            return isPending ? null : MarkVerdict.Unknown;
         if (_last.Present != present)
             _last = (present, new(comparison.Compare(present), comparison.Unchanged(present)));
         return _last.Verdict;

@@ -4,7 +4,7 @@ using Praetor.Core.Mesh.Supply;
 namespace Praetor.Api.ProxyFeed.Refusals;
 
 /// <summary>Keeps a built-in proxy whose token is refused from ignoring a deny (dataplane 11.5). For one caller at a time.</summary>
-internal interface IRefusalGuard : IAsyncDisposable
+internal interface IRefusalGuard : IDisposable
 {
     ProxyRefusal Refusal { get; }
 

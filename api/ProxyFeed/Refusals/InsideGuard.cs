@@ -40,10 +40,10 @@ internal sealed class InsideGuard(ProxySource source, TimeProvider time, Action 
         }
 
         FeedingAgent agent = source.Agent!;
-        _watch ??= new AccessWatch(agent.Shared, agent.OwnToken, subject, changed) { DeniesByDefault = source.DeniesByDefault };
-        Followed<ProxyAccess> read = _watch.Read();
-        _access = read.Value ?? _access;
-        Refusal.Protect(read.IsPending || read.Value?.Covers(given.Plan) == true ? Protection.Followed : Protection.None);
+        _watch ??= new AccessWatch(agent.Subscriptions, agent.OwnToken, subject, changed) { DeniesByDefault = source.DeniesByDefault };
+        ProxyAccess? read = _watch.Read(out bool isPending);
+        _access = read ?? _access;
+        Refusal.Protect(isPending || read?.Covers(given.Plan) == true ? Protection.Followed : Protection.None);
         if (_access is null)
             return given;
         if (_applied.Access != _access || !given.Plan.Listeners.SequenceEqual(_applied.Given!))
@@ -51,11 +51,7 @@ internal sealed class InsideGuard(ProxySource source, TimeProvider time, Action 
         return given with { Plan = given.Plan with { Listeners = _applied.Used } };
     }
 
-    public ValueTask DisposeAsync()
-    {
-        Stop();
-        return default;
-    }
+    public void Dispose() => Stop();
 
     private void Stop()
     {

@@ -1,9 +1,10 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
-using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
-using Praetor.Runtime.Datacenters;
+using Praetor.Core.Subscriptions;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.ProxyFeed.Refusals;
 
@@ -11,32 +12,27 @@ namespace Praetor.Api.ProxyFeed.Refusals;
 /// The guard of a proxy in a process of its own. It fetches a mark while its token works, and shows that to its agent afterwards.
 /// </summary>
 /// <param name="source">Has no agent.</param>
-/// <param name="time">Clock.</param>
+/// <param name="hub">Runs its subscriptions.</param>
 /// <param name="changed">Called on any thread.</param>
-internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action changed) : IRefusalGuard
+internal sealed class OutsideGuard(ProxySource source, SubscriptionHub hub, Action changed) : IRefusalGuard
 {
-    /// <summary>An agent that has restarted learns again what the mark stands for, and one with a new key gives a new mark.</summary>
-    private static readonly TimeSpan s_markInterval = TimeSpan.FromMinutes(1);
-
-    private static readonly TimeSpan s_askInterval = TimeSpan.FromMilliseconds(500);
-
-    private readonly Followers _follow = source.FollowersOf(time);
     private IReadOnlyList<PlanListener>? _listeners;
     private ProxyAccess _access = new([]);
-    private RunningFollower<GivenMarks>? _marking;
-    private RunningFollower<MarkAnswer>? _asking;
+    private Subscriber<GivenMarks>? _marking;
+    private Subscriber<MarkAnswer>? _asking;
     private GivenMarks? _marks;
     private volatile RefusalReport? _told;
 
     public ProxyRefusal Refusal { get; } = new();
 
-    public bool IsRegistered => _asking?.Latest.Value?.IsRegistered == true;
+    public bool IsRegistered =>
+        _asking?.Latest.Match(unknown: null, current: static last => last, stale: static last => last, refused: null)?.IsRegistered == true;
 
     public AccessMark? Mark { get; private set; }
 
     public ProxySetup Step(SupplyAnswer answer, ProxySetup given)
     {
-        Refusal.Hear(answer == SupplyAnswer.Deregistered && IsRegistered ? SupplyAnswer.Refused : answer, time.GetUtcNow());
+        Refusal.Hear(answer == SupplyAnswer.Deregistered && IsRegistered ? SupplyAnswer.Refused : answer, hub.Time.GetUtcNow());
         bool hasIntentions = AccessSubject.Of(given.Plan.Kind, given.Plan.Service) is not null;
         var subject = AccessSubject.OfAny(given.Plan.Kind, given.Plan.Service);
         FollowMarks(subject, given.Plan);
@@ -47,40 +43,34 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
         _told = RefusalReport.Of(Refusal);
         if (answer is SupplyAnswer.Supplied or SupplyAnswer.Away)
         {
-            End(ref _asking);
+            _asking?.Dispose();
+            _asking = null;
         }
         else if (Mark is { } mark)
         {
-            _asking ??= new(_follow.Repeated((_, ended) => AskAsync(mark, ended), MarkAnswer.Read, s_askInterval), changed, time);
-            Followed<MarkAnswer> last = _asking.Latest;
+            _asking ??= hub.Subscribe(MarkAnswer.TopicOf(() => new(source.Node, source.Id, mark, _told)), "", changed);
+            SubscriptionState<MarkAnswer> last = _asking.Latest;
             // Until the first answer it counts as watched, so that its log does not begin with a false alarm.
-            AccessVerdict otherwise = last.IsPending ? AccessVerdict.Admits : AccessVerdict.Unknown;
+            AccessVerdict unknown = last.IsPending ? AccessVerdict.Admits : AccessVerdict.Unknown;
             if (hasIntentions)
-                Refusal.Judge(last is { Value: { } judged, Failure: null } ? judged.Verdict : otherwise);
+                Refusal.Judge(last.Match(unknown, current: static judged => judged.Verdict, stale: _ => unknown, refused: unknown));
             _told = RefusalReport.Of(Refusal);
         }
 
         return given;
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        if (_marking is not null)
-            await _marking.DisposeAsync().ConfigureAwait(false);
-        if (_asking is not null)
-            await _asking.DisposeAsync().ConfigureAwait(false);
-    }
-
-    private static void End<T>(ref RunningFollower<T>? follower) where T : class
-    {
-        Duties.OfProcess.Track("end of a proxy input", follower?.DisposeAsync().AsTask());
-        follower = null;
+        _marking?.Dispose();
+        _asking?.Dispose();
     }
 
     private void FollowMarks(AccessSubject subject, ProxyPlan plan)
     {
         // An agent that has a token cached gives no digests once the servers have taken its rights away.
-        if (_marking?.Latest.Value is { Seal.Length: > 0 } fresh && fresh != _marks && fresh.MarkOf(subject, _access) is not null)
+        GivenMarks? fresh = _marking?.Latest.Match(unknown: null, current: static all => all, stale: static all => all, refused: null);
+        if (fresh is { Seal.Length: > 0 } && fresh != _marks && fresh.MarkOf(subject, _access) is not null)
             _marks = fresh;
         if (_listeners?.SequenceEqual(plan.Listeners) == true)
             return;
@@ -89,11 +79,7 @@ internal sealed class OutsideGuard(ProxySource source, TimeProvider time, Action
         _access = ProxyAccess.Of(plan);
         if (_marking is not null && before.AsSpan().SequenceEqual(_access.Hashes))
             return;
-        End(ref _marking);
-        DatacenterRequest request = GivenMarks.RequestOf(source.Id, subject);
-        _marking = new(_follow.Repeated((_, ended) => _follow.AskAsync(request, ended), GivenMarks.Read, s_markInterval), changed, time);
+        _marking?.Dispose();
+        _marking = hub.Subscribe(GivenMarks.TopicOf(source.Id, subject), "", changed);
     }
-
-    private ValueTask<DatacenterAnswer> AskAsync(AccessMark mark, CancellationToken ended) =>
-        _follow.AskAsync(new MarkQuestion(source.Node, source.Id, mark, _told), ended);
 }

@@ -1,3 +1,4 @@
+using Praetor.Api.MeshTopics;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
@@ -97,7 +98,7 @@ internal sealed class RefusedAskers(AccessJudge judge, TimeProvider time) : IAsy
     /// <summary>A lost report changes nothing for the traffic.</summary>
     private async Task SendAsync(OwnReport report)
     {
-        Task sent = judge.Followers.Of(judge.AgentToken).AskAsync(report, _duties.Stopping).AsTask();
+        Task sent = judge.Subscriptions.SendAsync(report, judge.AgentToken, _duties.Stopping).AsTask();
         await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -33,7 +33,7 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
 
     /// <summary>True if the value or the refusal has come with a response.</summary>
     private bool _isFromResponse;
-    private bool _hasChangedWhileOpening;
+    private bool _hasResponseWhileOpening;
 
     /// <summary>The same object for as long as nothing changes.</summary>
     public SubscriptionState<T> State => _state;
@@ -42,7 +42,7 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
     public SubscriptionSource Source { get; private set; }
 
     /// <summary>The shell begins to open a watch. Requests go on meanwhile.</summary>
-    public void OnOpening() => _hasChangedWhileOpening = false;
+    public void OnOpening() => _hasResponseWhileOpening = false;
 
     /// <summary>A watch has opened. The shell reads it only if it is the <see cref="Source"/> afterwards.</summary>
     /// <param name="isCurrent">True if a leader stands behind it.</param>
@@ -56,8 +56,8 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
             return;
         }
 
-        // A watch has only the writes from before its opening for certain. After a newer response it is opened again, without requests.
-        Source = _hasChangedWhileOpening ? SubscriptionSource.None : SubscriptionSource.Watch;
+        // A watch may lack writes from after its opening began, which a response may have had. It is then opened again, without requests.
+        Source = _hasResponseWhileOpening ? SubscriptionSource.None : SubscriptionSource.Watch;
         _openedAt = now;
         _failedOpens = 0;
         _failedRequests = 0;
@@ -122,9 +122,8 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
         SubscriptionState<T> before = _state;
         Set(value, failure, index, now);
         bool isVerdict = failure is null || policy.IsRefusal(failure);
-        bool hasChanged = !ReferenceEquals(before.Value, _state.Value) || before.Refusal != _state.Refusal;
         _isFromResponse |= isVerdict;
-        _hasChangedWhileOpening |= hasChanged;
+        _hasResponseWhileOpening |= isVerdict;
         if (failure is not null)
         {
             _requestIndex = 0;
@@ -132,7 +131,8 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
         }
 
         // A server that does not block must not get one request after the other.
-        bool hasNotBlocked = policy.Wait > TimeSpan.Zero && !hasChanged && index <= _requestIndex && now - _requestedAt < policy.Retry.First;
+        bool isSame = ReferenceEquals(before.Value, _state.Value) && index <= _requestIndex;
+        bool hasNotBlocked = policy.Wait > TimeSpan.Zero && isSame && now - _requestedAt < policy.Retry.First;
         _requestIndex = index;
         _failedRequests = 0;
         return hasNotBlocked ? policy.Retry.After(1, random) : policy.RequestPause;

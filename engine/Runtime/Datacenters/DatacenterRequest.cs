@@ -4,7 +4,7 @@ using Praetor.Core.Background;
 
 namespace Praetor.Runtime.Datacenters;
 
-/// <summary>Sends a request of the agent itself. A client agent asks the HTTP API of a server; a server answers by its type.</summary>
+/// <summary>Sends a request of the agent itself. A client agent sends it to a server, and a server answers it itself.</summary>
 /// <param name="request">The request.</param>
 /// <param name="cancellation">Ends the wait for the answer.</param>
 /// <exception cref="IOException">No server answers.</exception>
@@ -60,12 +60,10 @@ public record DatacenterRequest(string Method, string Resource)
     public sealed override string ToString() => $"{Method} {Target}";
 }
 
-/// <summary>A request that a server answers from its members. Resource and body are made only if it goes to another process.</summary>
-public abstract record TypedRequest : DatacenterRequest
-{
-    /// <summary>Takes the resource if that is at hand. Otherwise the request overrides it.</summary>
-    protected TypedRequest(string method, string resource = "", string datacenter = "") : base(method, resource) => Datacenter = datacenter;
-}
+/// <summary>A write that a server takes from its members. Resource and body are made only if it goes to another process.</summary>
+/// <param name="Method">PUT.</param>
+/// <param name="Resource">Given if it is at hand. Otherwise the request overrides it.</param>
+public abstract record TypedRequest(string Method, string Resource = "") : DatacenterRequest(Method, Resource);
 
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>
 /// <param name="failure">Null for a success.</param>

@@ -16,6 +16,9 @@ public sealed class Subscriber<T> : IDisposable where T : class
         Node = new(this);
     }
 
+    /// <summary>The key of its topic.</summary>
+    public string Key => _subscription.TopicKey;
+
     /// <summary>The token that it has subscribed with. Secret.</summary>
     public string Token { get; }
 

@@ -34,6 +34,8 @@ public sealed partial class Subscription<T> where T : class
         _machine = new(topic.Policy, topic.AreEqual);
     }
 
+    internal string TopicKey => _topic.Key;
+
     internal SubscriptionState<T> State => _machine.State;
 
     internal int Bytes { get; private set; }

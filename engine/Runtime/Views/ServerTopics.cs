@@ -41,18 +41,6 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
                 : null;
     }
 
-    /// <summary>Reads a topic once.</summary>
-    /// <exception cref="PermissionDeniedException">The caller may not.</exception>
-    public StateRoot Read(StateRoot root, ViewTopic topic, Caller caller)
-    {
-        if (StateTopic.Open(topic, caller, settings) is { } state)
-            return state.Read(root);
-        caller.RefuseIfMissing(topic.Kind == ViewKind.ConfigEntry && topic.Name.Split('/', 2) is [var kind, var name]
-            ? EntryAccess.MissingRead(caller.Authorizer, kind, name)
-            : new AclRight(topic.Kind == ViewKind.Intentions ? AclResource.Intention : AclResource.Service, AclLevel.Read, topic.Name));
-        throw new PermissionDeniedException();
-    }
-
     private async ValueTask<bool> CatchUpAsync(CancellationToken cancellation)
     {
         using var limit = time.Deadline(_hasCaughtUp ? s_barrierLimit : Timeout.InfiniteTimeSpan);

@@ -11,7 +11,6 @@ using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Requests;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
@@ -66,7 +65,8 @@ internal sealed class CatalogSyncCommand : ClientCommand
             settings.SyncToken, (Client.Resolve(call, withToken: true, out ClientSettings now) is null ? now : servers).Token);
         using var client = new RenewedClient(servers with { TokenSource = Token }, call.Io.Time);
         using var interrupts = new Interrupts(cancellation);
-        Task serving = ServeAsync(call.Io, settings, new Followers(client.AskAsync, call.Io.Time).AskAsync, status, interrupts.Token);
+        DatacenterCall send = (request, ended) => request.SendAsync(client.AskAsync, call.Io.Time, ended);
+        Task serving = ServeAsync(call.Io, settings, send, status, interrupts.Token);
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!interrupts.Token.IsCancellationRequested)
             await serving;

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
@@ -8,6 +9,7 @@ using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Http.Agent.Connect;
 
@@ -40,9 +42,10 @@ internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, Loc
         }
 
         request.Require(ProxyRights.Needed(subject.Service));
-        WatchedQuestion<ProxyAccess> question = AccessWatch.QuestionOf(subject);
-        DatacenterAnswer answer = await judge.Followers.Of(request.Token).AskAsync(question, request.Aborted).ConfigureAwait(false);
-        if (answer.As(question.Read).Value is not { } access)
+        Topic<ProxyAccess> topic = ProxyTopics.Access(subject);
+        DatacenterAnswer answer =
+            await judge.Subscriptions.SendAsync(topic.Request(), request.Token, request.Aborted).ConfigureAwait(false);
+        if (answer.As(topic.FromBody!).Value is not { } access)
         {
             await request.RespondErrorAsync(answer.Status, answer.Text).ConfigureAwait(false);
             return;

@@ -1,4 +1,5 @@
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Core.Mesh.Supply;
 
@@ -19,7 +20,14 @@ public enum Look
 /// <param name="Plan">Null if there was none.</param>
 /// <param name="Failure">Why it is not current; null if it is.</param>
 /// <param name="Obstacle">Why it has no view. Optional.</param>
-public sealed record ShownOffer(ProxyPlan? Plan, string? Failure = null, string? Obstacle = null);
+public sealed record ShownOffer(ProxyPlan? Plan, DatacenterFailure? Failure = null, ProxyProblem? Obstacle = null)
+{
+    /// <summary>True while the first config is on its way, or a new layout waits for its sets.</summary>
+    public bool IsPending => Plan is null && Failure is null;
+
+    /// <summary>The failure or else the obstacle; null without both.</summary>
+    public ProxyProblem? Problem => ProxyProblem.Of(Failure, ProblemKind.Plan, "plan") ?? Obstacle;
+}
 
 /// <summary>
 /// Decides whether a change needs a whole build, or only endpoints. An Envoy's build is dear and waits for its turn, while endpoints
@@ -56,7 +64,7 @@ public sealed class OfferLook(PlanSupply supply)
     {
         if (after.Plan is not null && supply.State is SupplyState.Waiting or SupplyState.Overdue)
             return null;
-        if (after is { Plan: null, Failure: null } && before?.Failure is null)
+        if (after.IsPending && before?.Failure is null)
             return [];
         if (before is null || before.Failure != after.Failure || before.Obstacle != after.Obstacle)
             return null;

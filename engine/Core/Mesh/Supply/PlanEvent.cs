@@ -1,11 +1,22 @@
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Subscriptions;
 
 namespace Praetor.Core.Mesh.Supply;
 
 /// <summary>What happens to a <see cref="PlanSupply"/>. Immutable.</summary>
 public abstract record PlanEvent
 {
+    /// <summary>Returns the event for a subscription that has no layout.</summary>
+    /// <param name="whole">The current or stale config from a response. Optional.</param>
+    /// <param name="refusal">Why the config is refused. Optional.</param>
+    public static PlanEvent WithoutLayout(ProxyPlan? whole, DatacenterFailure? refusal)
+    {
+        if (refusal is not null && SubscriptionPolicy.ProxyConfig.IsRefusal(refusal))
+            return new NoPlan(refusal.Rejection == Rejection.NotFound ? SupplyAnswer.Deregistered : SupplyAnswer.Refused);
+        return whole is null ? new NoPlan(SupplyAnswer.Away) : new WholePlan(whole);
+    }
+
     /// <summary>The proxy already runs, with intentions from before a restart or from another stream.</summary>
     /// <param name="InUse">Has the endpoints that it uses. Null if these are not known.</param>
     public sealed record Recalled(ProxyPlan? InUse) : PlanEvent;
@@ -17,9 +28,7 @@ public abstract record PlanEvent
     public sealed record Layout(PlanLayout Value, IReadOnlyList<ViewedSet> Sets, ProxyPlan? Answer) : PlanEvent;
 
     /// <summary>The newest plan from the HTTP API, while the layout has no view.</summary>
-    /// <param name="Value">The plan.</param>
-    /// <param name="IsStale">True if a later request has failed.</param>
-    public sealed record WholePlan(ProxyPlan Value, bool IsStale = false) : PlanEvent;
+    public sealed record WholePlan(ProxyPlan Value) : PlanEvent;
 
     /// <summary>Neither source has a plan.</summary>
     /// <param name="Why">Any answer but <see cref="SupplyAnswer.Supplied"/>.</param>
@@ -55,7 +64,17 @@ public enum SetState
 }
 
 /// <summary>An endpoint set with the last endpoints of its view; null if there were none.</summary>
-public readonly record struct ViewedSet(SetState State, EndpointSet? Last = null);
+public readonly record struct ViewedSet(SetState State, EndpointSet? Last = null)
+{
+    /// <summary>Converts the state of a set's subscription. Without a leader, its view is still the best source.</summary>
+    public static ViewedSet Of(SubscriptionState<EndpointSet> state)
+    {
+        EndpointSet? last = state.Match(unknown: null, current: static set => set, stale: static set => set, refused: null);
+        if (ReferenceEquals(state.Failure, DatacenterFailure.NoView))
+            return new(SetState.WithoutView, last);
+        return new(last is null ? SetState.Awaited : SetState.Viewed, last);
+    }
+}
 
 /// <summary>What the shell of a <see cref="PlanSupply"/> is to do after a step.</summary>
 /// <param name="Offer">The plan that the proxy may get now. Only an event about the plan has one.</param>

@@ -74,9 +74,6 @@ public sealed class PlanSupply
             case PlanEvent.Layout layout:
                 effects = OnLayout(layout, nowMs);
                 break;
-            case PlanEvent.WholePlan { IsStale: true } when Answer is SupplyAnswer.Refused or SupplyAnswer.Deregistered:
-                effects = effects with { Offer = OnNoPlan(SupplyAnswer.Away) };
-                break;
             case PlanEvent.WholePlan whole:
                 effects = effects with { Offer = OnWholePlan(whole.Value, nowMs) };
                 break;

@@ -3,6 +3,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Grpc.Ads;
@@ -24,10 +25,10 @@ public sealed class KeptEnvoysTests
         kept.Keep(s_proxy, _tokens, null!);
         kept.Keep(s_proxy, _tokens, null!);
 
-        _time.Advance(SharedFollowers.Linger * 10);
+        _time.Advance(SubscriptionHub.Linger * 10);
         Assert.Equal((true, 1), (kept.Has(s_proxy), _time.ActiveTimers));
         isNeeded = false;
-        _time.Advance(SharedFollowers.Linger);
+        _time.Advance(SubscriptionHub.Linger);
 
         Assert.Equal((false, 0), (kept.Has(s_proxy), _time.ActiveTimers));
     }
@@ -61,7 +62,7 @@ public sealed class KeptEnvoysTests
         await using var kept = new KeptEnvoys(static (_, _) => true, new Fated(token, fate), _time);
         kept.Keep(s_proxy, _tokens, null!);
 
-        _time.Advance(SharedFollowers.Linger);
+        _time.Advance(SubscriptionHub.Linger);
 
         Assert.Equal((hasInputs, hasRights), (kept.Has(s_proxy), _tokens.RightsOf("reader", "stream", s_unresolved) is not null));
     }

@@ -4,6 +4,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
@@ -120,7 +121,7 @@ public sealed class KeptFarPlansTests : IDisposable
         kept.Set(s_proxy, Reader, Stream, PlanWith("10.2.0.1"));
         envoys.Keep(s_proxy, new("web", Reader, Stream, Caller.Unrestricted.Authorizer), null!);
 
-        _time.Advance(SharedFollowers.Linger + KeptFarPlans.Pause);
+        _time.Advance(SubscriptionHub.Linger + KeptFarPlans.Pause);
 
         Assert.False(File.Exists(Stored));
     }
@@ -134,7 +135,7 @@ public sealed class KeptFarPlansTests : IDisposable
         _isLocal = isLocal;
         await using KeptFarPlans kept = Open();
 
-        _time.Advance(KeptFarPlans.Afterlife + SharedFollowers.Linger);
+        _time.Advance(KeptFarPlans.Afterlife + SubscriptionHub.Linger);
 
         Assert.Equal((isLocal, isLocal), (File.Exists(Stored), Find(kept) is not null));
     }
@@ -176,7 +177,7 @@ public sealed class KeptFarPlansTests : IDisposable
         _time.Advance(KeptFarPlans.Pause);
         File.Delete(Folder);
 
-        _time.Advance(SharedFollowers.Linger);
+        _time.Advance(SubscriptionHub.Linger);
 
         Assert.True(File.Exists(Stored));
     }

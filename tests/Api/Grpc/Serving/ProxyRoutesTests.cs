@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
@@ -206,7 +207,7 @@ public sealed class ProxyRoutesTests(GrpcDatacenters site) : IClassFixture<GrpcD
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Content = request.Body.IsEmpty ? null : new ReadOnlyMemoryContent(request.Body),
-            Headers = { { "X-Consul-Token", request.Token }, { ProxyNeeds.ProxyHeader, proxy }, { ProxyNeeds.NodeHeader, node } },
+            Headers = { { "X-Consul-Token", request.Token }, { ProxyTopics.ProxyHeader, proxy }, { ProxyTopics.NodeHeader, node } },
         };
         using HttpResponseMessage answer = await s_http.SendAsync(sent, cancellation);
         long index = answer.Headers.TryGetValues("X-Consul-Index", out var given)

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;

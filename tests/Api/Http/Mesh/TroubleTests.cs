@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Connect;
 using Praetor.Api.Cli.Commands.Connect.Probe;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Grpc.Ads;

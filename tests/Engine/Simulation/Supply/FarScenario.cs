@@ -1,5 +1,8 @@
+using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Supply;
+using Praetor.Core.Subscriptions;
+using Praetor.Tests.Simulation.Subscriptions;
 
 namespace Praetor.Tests.Simulation.Supply;
 
@@ -23,7 +26,10 @@ internal sealed class FarScenario
     /// <summary>The last result of the supply, and what the data plane has.</summary>
     private ProxyPlan? _inUse, _running;
     private bool _isLocalHealthy = true;
-    private bool _hasInstances;
+    private readonly Random _sources;
+    private SimulatedSubscription<PlanEndpoint[]>? _instances;
+    private long _turns;
+    private bool _hasViews;
     private bool _mayLackLone;
 
     /// <summary>True while an Envoy is at an agent that has never had its instances, as after a move to another server.</summary>
@@ -38,6 +44,7 @@ internal sealed class FarScenario
         _seed = seed;
         _sabotage = sabotage;
         _random = new Random(seed);
+        _sources = new Random(~seed);
         _isEnvoy = seed % 2 == 0;
         _mode = s_modes[seed % s_modes.Length];
         _random.Shuffle(_members);
@@ -70,6 +77,8 @@ internal sealed class FarScenario
 
         Demand(Serving() == _members[0], "no return");
     }
+
+    private bool HasInstances => _instances?.Value is not null;
 
     private void Trouble()
     {
@@ -105,7 +114,7 @@ internal sealed class FarScenario
     private void Restart(bool ofAgent)
     {
         _supply = new FarSupply();
-        _hasInstances = false;
+        _instances = null;
         _isWoken = true;
         _startedMs = _nowMs;
         bool hasMoved = _isEnvoy && ofAgent && _random.Next(2) == 0;
@@ -125,9 +134,8 @@ internal sealed class FarScenario
     private void Supply()
     {
         _isWoken = false;
-        Contact contact = _places[Far].Seen;
-        _hasInstances |= contact == Contact.Answers;
-        PlanEndpoint[]? instances = _hasInstances ? Plans.Healthy(1) : null;
+        PlanEndpoint[]? instances = ReadInstances();
+        Contact contact = FarReport.ContactOf(_instances!.State);
         contact = (_sabotage, contact) switch
         {
             (SupplySabotage.LossUntold, Contact.Failed) => Contact.Silent,
@@ -144,6 +152,27 @@ internal sealed class FarScenario
         };
         _inUse = plan with { Clusters = _supply.Step(seen, _nowMs) };
         _running = Plans.Applied(Given(_inUse), _isEnvoy && _sabotage != SupplySabotage.UnknownAsNone ? _running : null);
+    }
+
+    /// <summary>Lets the subscription settle, on a clock of its own. A view ends with its datacenter, and at random.</summary>
+    private PlanEndpoint[]? ReadInstances()
+    {
+        bool IsReached() => _places[Far].Seen == Contact.Answers;
+        _hasViews = _sources.Next(2) == 0;
+        _instances ??= new(SubscriptionPolicy.Instances, _sources)
+        {
+            Open = () => new(() => _hasViews && IsReached(), static () => true, static () => Plans.Healthy(1)),
+            Respond = () => _places[Far].Seen switch
+            {
+                Contact.Answers => (Plans.Healthy(1), null, _turns),
+                Contact.Failed => (null, new("failed", Kind: FailureKind.DatacenterFailed), 0),
+                Contact.Absent => (null, new("absent", Kind: FailureKind.UnknownDatacenter), 0),
+                _ => (null, new("silent"), 0),
+            },
+        };
+        for (int turn = 0; turn < 4; turn++)
+            _instances.Step(++_turns * 10_000);
+        return _instances.Value;
     }
 
     private ProxyPlan Given(ProxyPlan plan)
@@ -191,8 +220,8 @@ internal sealed class FarScenario
     private void Judge()
     {
         // An Envoy that moves and restarts within an outage has nothing left.
-        _mayLackLone &= !_hasInstances;
-        _lacksCopy &= !_hasInstances;
+        _mayLackLone &= !HasInstances;
+        _lacksCopy &= !HasInstances;
         Demand(IsHealthy(Lone) || _mayLackLone, "a lone target has lost its endpoints");
         Demand(Serving() is not null, "no member serves");
         bool hasOther = _isLocalHealthy || !IsLost(Peer);

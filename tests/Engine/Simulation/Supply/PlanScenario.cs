@@ -1,26 +1,30 @@
 using System.Globalization;
+using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
-using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Supply;
+using Praetor.Tests.Simulation.Subscriptions;
 
 namespace Praetor.Tests.Simulation.Supply;
 
 /// <summary>One proxy with changing intentions and upstreams, under failing sources. The README has the rules.</summary>
 internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
 {
-    private const long StepMs = 50, TroubleMs = 40_000, EndMs = 45_000, DenyLimitMs = 2_000, TurnMs = 200;
+    private const long StepMs = 50, TroubleMs = 40_000, EndMs = 55_000, DenyLimitMs = 2_000, TurnMs = 200;
 
     private readonly Random _random = new(seed);
     private readonly bool _isEnvoy = seed % 2 == 0;
-    private readonly List<string> _upstreams = ["u0"];
-    private readonly Dictionary<string, ViewedSet> _sets = new() { ["u0"] = new(SetState.Viewed, EndpointSet.Of(Plans.Healthy(1))) };
+    private readonly Dictionary<string, SimulatedSubscription<EndpointSet>> _sets = [];
 
     /// <summary>The intentions that the agent has had since the proxy's start or registration, each with its time.</summary>
     private readonly List<(long AtMs, int Access)> _shown = [];
     private PlanSupply _supply = new();
     private ProxyPresence _presence = new();
-    private Source _source = Source.View;
+    private SimulatedSubscription<ReceivedConfig>? _config;
+    private Source _source = Source.Away;
+
+    /// <summary>The newest config that the subscription has had, whatever its source.</summary>
+    private SimulatedConfig _known = null!;
     private OfferLook? _look;
 
     /// <summary>The layout of the last offer; null if that had another source.</summary>
@@ -28,18 +32,19 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     private PlanEffects _effects;
     private ProxyPlan? _answer;
     private ProxyPlan? _running;
-    private PlanLayout? _layout;
     private long _nowMs;
     private long _inputsAtMs;
+
+    /// <summary>Until then, intentions change so often that writes fall into each change of the source.</summary>
+    private long _busyUntilMs;
     private long _composedMs = -1;
     private long? _turnMs;
     private long? _goneSinceMs;
-    private int _version;
     private int _oldestAllowed;
-    private int _access;
     private bool _isWoken = true;
     private bool _mayLackEndpoints;
 
+    /// <summary>What the subscription gives to the supply.</summary>
     private enum Source
     {
         View,
@@ -48,17 +53,17 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         Deregistered,
     }
 
-    /// <summary>The plan at the servers. The limit of its listener stands for its intentions, and its problem tells its version.</summary>
-    private PlanLayout Layout => _layout ??= new("web", Plans.Of(_upstreams.Select(static name => new PlanCluster(name))) with
+    private ConfigServers Servers => field ??= new(_random, () => _nowMs);
+
+    private SimulatedSubscription<ReceivedConfig> Config => _config ??= Servers.SubscribeToConfig(sabotage switch
     {
-        Listeners = [new PlanListener("public_listener", "", 1) { IsInbound = true, MaxConnections = _access, Entrances = [] }],
-        Problems = [new ProxyProblem($"{_version}")],
-    }, [.. _upstreams]);
+        SupplySabotage.LateResponseTaken => ShellFault.LateResponseTaken,
+        SupplySabotage.OlderWatchTaken => ShellFault.OlderWatchTaken,
+        SupplySabotage.LeaderlessWatchTaken => ShellFault.LeaderlessWatchTaken,
+        _ => ShellFault.None,
+    });
 
     private OfferLook Looks => _look ??= new(_supply);
-
-    private ProxyPlan Whole =>
-        Layout.Plan! with { Clusters = [.. Layout.Plan.Clusters.Select(static each => each with { Endpoints = Plans.Healthy(1) })] };
 
     public void Run()
     {
@@ -66,13 +71,17 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         {
             if (_nowMs == TroubleMs)
                 Heal();
-            else if (_nowMs < TroubleMs && _random.Next(8) == 0)
+            else if (_nowMs < TroubleMs && _random.Next(6) == 0)
                 Trouble();
+            else if (_nowMs < Math.Min(_busyUntilMs, TroubleMs) && _random.Next(2) == 0)
+                Servers.Write(access: _random.Next(3));
+            Receive();
             Supply();
             Judge();
         }
 
-        Demand(_running is not null && VersionOf(_running) == _version && _supply.State == SupplyState.Current, "no convergence");
+        bool isNewest = _running is not null && VersionOf(_running) == Servers.Newest.Version;
+        Demand(isNewest && _source == Source.View && _supply.State == SupplyState.Current, "no convergence");
     }
 
     private static int VersionOf(ProxyPlan plan) => int.Parse(plan.Problems[0].Text, CultureInfo.InvariantCulture);
@@ -81,35 +90,35 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
 
     private void Trouble()
     {
-        string upstream = _upstreams[_random.Next(_upstreams.Count)];
-        _isWoken = true;
-        switch (_random.Next(24))
+        string[] upstreams = Servers.Newest.Upstreams;
+        string upstream = upstreams[_random.Next(upstreams.Length)];
+        switch (_random.Next(32))
         {
-            case < 5:
-                _access = _random.Next(3);
-                Write();
-                break;
             case < 8:
-                AddUpstream();
+                Servers.Write(access: _random.Next(3));
                 break;
-            case < 10 when _upstreams.Count > 1:
-                _upstreams.Remove(upstream);
-                Write();
+            case < 11:
+                Servers.Write(upstreams: [.. upstreams, $"u{Servers.Newest.Version}"]);
                 break;
             case < 13:
-                _sets[upstream] = new(SetState.Viewed, EndpointSet.Of(Plans.Healthy(_random.Next(1, 9))));
+                Servers.Write(upstreams: upstreams.Length > 1 ? upstreams.Except([upstream]) : upstreams);
                 break;
-            case < 15:
-                _sets[upstream] = _sets[upstream] with { State = SetState.WithoutView };
+            case < 16:
+                Servers.SetEndpoints(upstream, _random.Next(1, 9));
                 break;
-            case < 17:
-                _answer = _random.Next(3) == 0 ? null : Whole;
+            case < 18:
+                Servers.SetEndpoints(upstream, port: null);
                 break;
-            case < 19:
+            case < 20:
+                _answer = _random.Next(3) == 0 ? null : Servers.Newest.Whole;
+                _isWoken = true;
+                break;
+            case < 22:
                 _inputsAtMs = _nowMs + _random.Next(4_000);
+                _isWoken = true;
                 break;
-            case < 23:
-                Switch((Source)_random.Next(4));
+            case < 31:
+                ChangeSources();
                 break;
             default:
                 RestartAgent();
@@ -117,33 +126,38 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         }
     }
 
-    private void Write()
+    private void ChangeSources()
     {
-        _version++;
-        _layout = null;
+        Servers.HasViews = _random.Next(3) > 0;
+        Servers.HasLeader = _random.Next(4) > 0;
+        Servers.Responds = _random.Next(4) > 0;
+        Servers.Write(isRegistered: _random.Next(6) > 0);
+        if (_random.Next(4) == 0)
+            Servers.SilenceSets();
+        if (_random.Next(4) == 0)
+            _busyUntilMs = _nowMs + _random.Next(3_000);
     }
 
-    private void AddUpstream()
+    /// <summary>Runs the subscriptions, and notes which config the agent has. The end of a watch wakes no proxy.</summary>
+    private void Receive()
     {
-        Write();
-        _upstreams.Add($"u{_version}");
-        _sets[$"u{_version}"] = new(SetState.Awaited);
-    }
-
-    /// <summary>The sets are followed anew after a time without the layout's view.</summary>
-    private void Switch(Source source)
-    {
-        _seen = source == Source.View ? _seen : null;
-        if (source != Source.View)
-            _upstreams.ForEach(name => _sets[name] = new(SetState.Awaited));
-        if (source == Source.Deregistered)
+        _isWoken |= Config.Step(_nowMs);
+        foreach (SimulatedSubscription<EndpointSet> set in _sets.Values)
+            _isWoken |= set.Step(_nowMs);
+        ReceivedConfig? received = Config.Value;
+        Demand(!(received?.Config.Version < _known?.Version), "an older plan has reached the agent");
+        _known = received?.Config ?? _known!;
+        _source = received switch
         {
-            Write();
-            _oldestAllowed = _version;
-            _shown.Clear();
-        }
-
-        _source = source;
+            null => Config.State.Refusal is null ? Source.Away : Source.Deregistered,
+            { IsOpen: null } => Source.Http,
+            _ when received.IsOpen() != true => Source.Away,
+            _ => received.Config.IsRegistered ? Source.View : Source.Deregistered,
+        };
+        if (_source != Source.Deregistered)
+            return;
+        _oldestAllowed = Math.Max(_oldestAllowed, (_known?.Version ?? 0) + 1);
+        _shown.Clear();
     }
 
     private void RestartAgent()
@@ -157,16 +171,22 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         _goneSinceMs = null;
         _mayLackEndpoints = true;
         _shown.Clear();
-        _upstreams.ForEach(name => _sets[name] = new(SetState.Awaited));
+        _isWoken = true;
+        _config = null;
+        _sets.Clear();
+        Servers.ForgetLocalState();
+        Servers.SilenceSets();
         if (_running is not null && sabotage != SupplySabotage.RestartUntold)
             Step(new PlanEvent.Recalled(_isEnvoy ? null : _running));
     }
 
     private void Heal()
     {
-        _source = Source.View;
-        _isWoken = true;
-        _upstreams.ForEach(name => _sets[name] = new(SetState.Viewed, EndpointSet.Of(Plans.Healthy(1))));
+        Servers.HasViews = true;
+        Servers.HasLeader = true;
+        Servers.Responds = true;
+        Servers.Write(isRegistered: true);
+        Array.ForEach(Servers.Newest.Upstreams, name => Servers.SetEndpoints(name, 1));
     }
 
     /// <summary>An Envoy's feed first only looks at a change, and builds in its turn. A built-in proxy composes at once.</summary>
@@ -191,17 +211,17 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         if (_source == Source.View)
             NoteShown();
         bool isOverlooked = _seen is not null && sabotage == SupplySabotage.LayoutAsEndpoints;
-        bool isSameLayout = _source == Source.View && (_seen == Layout || isOverlooked);
-        SetState[] states = [.. _upstreams.Select(name => _sets[name].State)];
-        SetState worst = Array.Find([SetState.WithoutView, SetState.Awaited, SetState.Viewed], states.Contains);
+        bool isSameLayout = _source == Source.View && (_seen == _known.Layout || isOverlooked);
+        SetState[] states = [.. _sets.Keys.Select(name => SetOf(name).State)];
+        SetState worst = Array.Find([SetState.WithoutView, SetState.Awaited, SetState.Viewed], states.Append(SetState.Viewed).Contains);
         ShownOffer? before = Looks.Last;
         switch (Looks.Next(isSameLayout, worst))
         {
             case Look.Nothing:
                 return false;
             case Look.Sets:
-                foreach (string name in _upstreams.Where(each => _sets[each].Last is not null))
-                    Step(new PlanEvent.Endpoints(name, _sets[name].Last!));
+                foreach (string name in _sets.Keys.Where(each => SetOf(each).Last is not null))
+                    Step(new PlanEvent.Endpoints(name, SetOf(name).Last!));
                 return false;
         }
 
@@ -213,14 +233,16 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     }
 
     private ShownOffer ShownOf(ProxyPlan? offer) =>
-        new(offer, _source is Source.Away or Source.Deregistered || _effects.LacksEndpoints ? $"{_source}" : null);
+        new(offer, _source is Source.Away or Source.Deregistered || _effects.LacksEndpoints ? new($"{_source}") : null);
+
+    private ViewedSet SetOf(string name) => _sets.TryGetValue(name, out var set) ? ViewedSet.Of(set.State) : new(SetState.Awaited);
 
     private void Compose()
     {
         _turnMs = null;
         if (Offer() is not { } offer)
             return;
-        if (AccessOf(offer) == _access && _source != Source.Away)
+        if (_source != Source.Away && AccessOf(offer) == _known.Access)
             _composedMs = _nowMs;
         if (_nowMs < _inputsAtMs && _supply.State != SupplyState.Overdue)
         {
@@ -236,8 +258,13 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
 
     private ProxyPlan? Offer()
     {
+        string[] wanted = _source == Source.View ? _known.Upstreams : [];
+        foreach (string name in _sets.Keys.Except(wanted).ToArray())
+            _sets.Remove(name);
+        foreach (string name in wanted.Except(_sets.Keys).ToArray())
+            _sets[name] = Servers.SubscribeToSet(name);
         ProxyPlan? offer = OfferOfSource();
-        _seen = _source == Source.View ? Layout : null;
+        _seen = _source == Source.View ? _known.Layout : null;
         Looks.Note(ShownOf(offer), _effects);
         return offer;
     }
@@ -246,10 +273,10 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     {
         bool isGone = _source == Source.Deregistered && sabotage != SupplySabotage.RefusalAsOutage;
         if (_source is Source.Away or Source.Deregistered)
-            return Step(new PlanEvent.NoPlan(isGone ? SupplyAnswer.Deregistered : SupplyAnswer.Away));
+            return Step(PlanEvent.WithoutLayout(whole: null, isGone ? Config.State.Refusal ?? new("no layout", Rejection.NotFound) : null));
         ProxyPlan? offer = _source == Source.View ? OfferLayout()
-            : sabotage == SupplySabotage.WholePlanUntold ? Whole
-            : Step(new PlanEvent.WholePlan(Whole));
+            : sabotage == SupplySabotage.WholePlanUntold ? _known.Whole
+            : Step(PlanEvent.WithoutLayout(_known.Whole, Config.State.Refusal));
         NoteShown();
         return offer;
     }
@@ -259,18 +286,20 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         ProxyPlan? answer = _effects.AsksForEndpoints ? _answer : null;
         if (answer is not null && sabotage == SupplySabotage.TwoSourcesOfIntentions)
             return Step(new PlanEvent.WholePlan(answer));
-        ProxyPlan? offer = Step(new PlanEvent.Layout(Layout, [.. _upstreams.Select(name => _sets[name])], answer));
+        ProxyPlan? offer = Step(new PlanEvent.Layout(_known.Layout, [.. _known.Upstreams.Select(SetOf)], answer));
+        if (offer is not null && sabotage == SupplySabotage.UnknownAsEmpty)
+            return offer with { Clusters = [.. offer.Clusters.Select(static each => each with { IsUnknown = false })] };
         if (offer is null || answer is not null || sabotage != SupplySabotage.EndpointsForgotten)
             return offer;
-        PlanCluster Emptied(PlanCluster each) => _sets[each.Name].State == SetState.WithoutView ? each with { Endpoints = [] } : each;
+        PlanCluster Emptied(PlanCluster each) => SetOf(each.Name).State == SetState.WithoutView ? each with { Endpoints = [] } : each;
         return offer with { Clusters = [.. offer.Clusters.Select(Emptied)] };
     }
 
     private void NoteShown()
     {
-        _mayLackEndpoints |= _running is not null && AccessOf(_running) != _access;
-        if (_running is not null && (_shown.Count == 0 || _shown[^1].Access != _access))
-            _shown.Add((_nowMs, _access));
+        _mayLackEndpoints |= _running is not null && AccessOf(_running) != _known.Access;
+        if (_running is not null && (_shown.Count == 0 || _shown[^1].Access != _known.Access))
+            _shown.Add((_nowMs, _known.Access));
     }
 
     private ProxyPlan? Step(PlanEvent happened)
@@ -283,6 +312,7 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
     {
         Demand(VersionOf(offer) >= _oldestAllowed, "a plan from before the deregistration");
         Demand(_running is null || VersionOf(offer) >= VersionOf(_running), "an older plan");
+        Demand(offer.Clusters.All(static each => each.IsUnknown || each.Endpoints.Count > 0), "unknown served as empty");
         ProxyPlan applied = Plans.Applied(offer, _isEnvoy ? _running : null);
         foreach (PlanCluster empty in applied.Clusters.Where(static each => each.Endpoints.Count == 0))
         {
@@ -290,8 +320,8 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
             Demand(_mayLackEndpoints, "a layout has not waited for its endpoints");
         }
 
-        bool isNewest = _source == Source.View && AccessOf(offer) == _access;
-        _mayLackEndpoints &= !isNewest || offer.Clusters.Any(each => _sets[each.Name].Last is null);
+        bool isNewest = _source == Source.View && AccessOf(offer) == _known.Access;
+        _mayLackEndpoints &= !isNewest || offer.Clusters.Any(each => SetOf(each.Name).Last is null);
         _running = applied;
     }
 

@@ -1,13 +1,17 @@
+using Praetor.Core;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
+using Praetor.Core.Subscriptions;
+using Praetor.Tests.Simulation.Subscriptions;
 
 namespace Praetor.Tests.Simulation.Supply;
 
 /// <summary>One proxy whose token ends and returns, under changing intentions, outages and restarts. The README has the rules.</summary>
 internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
 {
-    private const int Steps = 200, GraceSteps = 10;
+    private const int Steps = 200, GraceSteps = 10, TurnsPerStep = 4, TurnMs = 10_000;
     private const string Id = "db-sidecar-proxy";
 
     private static readonly AccessSubject s_subject = new("db", IsGateway: false);
@@ -22,6 +26,7 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
     private AccessKey _key = new(new byte[] { 1 });
     private PlanSupply _supply = new();
     private ProxyRefusal _refusal = new();
+    private SimulatedSubscription<ProxyPlan>? _config;
     private AccessComparison? _comparison;
     private AccessMark? _mark;
     private ProxyPlan? _planned;
@@ -31,6 +36,7 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
     private bool _allowsByDefault = seed % 4 < 2;
     private bool _tokenWorks = true;
     private bool _hasServers = true;
+    private bool _hasViews;
     private bool _agentMayRead = true;
     private bool _isClosed;
 
@@ -55,6 +61,7 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
         {
             if (_step > 0 && _random.Next(3) == 0)
                 Trouble();
+            _hasViews = _isInside && _random.Next(4) == 0 ? !_hasViews : _hasViews;
             Supply();
             if (_refusal.IsRefused && sabotage != SupplySabotage.RefusalIgnored)
                 Guard();
@@ -126,6 +133,7 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
             _mark = null;
         if (!_isInside)
             return;
+        _config = null;
         _supply = new PlanSupply();
         _supply.Step(new PlanEvent.Recalled(_running), _step);
         _refusal = new ProxyRefusal();
@@ -146,15 +154,36 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
         _isClosed = _refusal.IsClosed;
     }
 
-    /// <summary>In an outage the follower still has its last plan.</summary>
+    /// <summary>A step is long enough for the subscription to change its source.</summary>
     private PlanEvent Answer()
     {
+        _config ??= new(SubscriptionPolicy.ProxyConfig, _random) { Open = Open, Respond = Respond };
+        for (int turn = 0; turn < TurnsPerStep; turn++)
+            _config.Step(((_step * TurnsPerStep) + turn) * TurnMs);
+        if (!_hasServers && _given is not null && sabotage == SupplySabotage.StalePlanAsNew)
+            return new PlanEvent.WholePlan(_given);
+        return PlanEvent.WithoutLayout(_config.Value, _config.State.Refusal);
+    }
+
+    /// <summary>A view that is cut off from the servers learns of no change, nor of the token's end.</summary>
+    private SimulatedWatch<ProxyPlan> Open()
+    {
+        ProxyPlan last = Planned;
+        bool isOpen = _hasServers;
+        bool? IsOpen() => isOpen &= _hasViews && (_tokenWorks || !_hasServers);
+        return new(IsOpen, () => _hasServers, () => _hasServers ? last = Planned : last);
+    }
+
+    /// <summary>In an outage, a down policy may deny the request.</summary>
+    private (ProxyPlan?, DatacenterFailure?, long) Respond()
+    {
+        if (_hasServers && _tokenWorks)
+            return (Planned, null, _step + 1);
         if (_hasServers)
-            return _tokenWorks ? new PlanEvent.WholePlan(Planned) : new PlanEvent.NoPlan(SupplyAnswer.Refused);
-        if (sabotage == SupplySabotage.DownPolicyAsRefusal)
-            return new PlanEvent.NoPlan(SupplyAnswer.Refused);
-        return _given is null ? new PlanEvent.NoPlan(SupplyAnswer.Away)
-            : new PlanEvent.WholePlan(_given, IsStale: sabotage != SupplySabotage.StalePlanAsNew);
+            return (null, new("ACL not found", Rejection.Forbidden, FailureKind.UnknownToken), 0);
+        string accessor = sabotage == SupplySabotage.DownPolicyAsRefusal ? "another" : Caller.UnresolvedAccessorId;
+        var denial = new DatacenterFailure($"Permission denied: {accessor}", Rejection.Forbidden, FailureKind.Denied);
+        return (null, _random.Next(2) == 0 ? DatacenterFailure.NoLeader : denial, 0);
     }
 
     private void Take(ProxyPlan offer)

@@ -1,6 +1,6 @@
 namespace Praetor.Tests.Simulation.Supply;
 
-/// <summary>Deliberate faults between the followers, the cores and the proxy.</summary>
+/// <summary>Deliberate faults between the subscriptions, the cores and the proxy.</summary>
 public enum SupplySabotage
 {
     None,
@@ -28,6 +28,18 @@ public enum SupplySabotage
 
     /// <summary>An Envoy's feed takes a change of the layout for one of endpoints.</summary>
     LayoutAsEndpoints,
+
+    /// <summary>A cluster whose set has not arrived is sent as one without endpoints.</summary>
+    UnknownAsEmpty,
+
+    /// <inheritdoc cref="Subscriptions.ShellFault.LateResponseTaken"/>
+    LateResponseTaken,
+
+    /// <inheritdoc cref="Subscriptions.ShellFault.OlderWatchTaken"/>
+    OlderWatchTaken,
+
+    /// <inheritdoc cref="Subscriptions.ShellFault.LeaderlessWatchTaken"/>
+    LeaderlessWatchTaken,
 
     /// <summary>A proxy whose token is refused keeps its last plan, and nothing else happens.</summary>
     RefusalIgnored,

@@ -16,6 +16,7 @@ internal sealed class FollowingAgent
     private readonly ViewInvariants _invariants;
     private readonly List<Action<byte[]?>> _calls = [];
     private readonly bool _polls;
+    private readonly SubscribedIntentions? _intentions;
     private LeaderSearch _search = new();
     private int _server;
     private long _retryAtMs;
@@ -26,6 +27,8 @@ internal sealed class FollowingAgent
         _follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => (ulong)world.Random.NextInt64());
         _invariants = new ViewInvariants(world, _follower, maxBytes);
         _polls = world.Random.Next(4) == 0;
+        // Its barriers fetch changes that would be pushed, and then no agent would run out of credit.
+        _intentions = world.WritesMuch ? null : new SubscribedIntentions(world, this);
         Search(_search);
     }
 
@@ -53,7 +56,30 @@ internal sealed class FollowingAgent
             _invariants.Await(view, _follower.AskBarrier(_world.Random.Next(2) == 0 ? BarrierKind.Default : BarrierKind.Consistent));
     });
 
-    public void Stop() => Run(() => _follower.EndAll(ViewEnd.Idle));
+    /// <summary>Asks for a barrier for a view, which it begins if there is none. The view is null while no stream can begin.</summary>
+    public (View? View, long Barrier) Confirm(View? view, string token, ViewTopic topic)
+    {
+        if (_follower.IsDown)
+            return (null, 0);
+        long barrier = 0;
+        Run(() =>
+        {
+            if (view is null)
+            {
+                (view = _follower.Follow(token, topic, _world.NowMs)).AddWaiter();
+                _invariants.Add(view);
+            }
+
+            _invariants.Await(view, barrier = _follower.AskBarrier(BarrierKind.Default));
+        });
+        return (view, barrier);
+    }
+
+    public void Stop()
+    {
+        _intentions?.Stop();
+        Run(() => _follower.EndAll(ViewEnd.Idle));
+    }
 
     public void CheckConvergence(string violation) => _invariants.CheckConvergence(violation);
 

@@ -46,4 +46,7 @@ public enum ViewSabotage
 
     /// <summary>A server takes a push that its connection has refused for sent.</summary>
     RefusedPushIgnored,
+
+    /// <inheritdoc cref="Subscriptions.ShellFault.LateResponseTaken"/>
+    LateResponseTaken,
 }

@@ -51,7 +51,7 @@ internal sealed class ViewScenario
 
     public bool HasFaults => NowMs < FaultsMs;
 
-    private bool WritesMuch => _seed % 8 == 0;
+    public bool WritesMuch => _seed % 8 == 0;
 
     public void After(long delayMs, Action action) => _events.Enqueue(action, (NowMs + delayMs, _scheduled++));
 
@@ -143,6 +143,8 @@ internal sealed class ViewScenario
     /// <summary>Nothing may stay at the servers after the agents have gone.</summary>
     private void End()
     {
+        // Subscriptions may be in a pause.
+        Pass(5 * TickMs);
         _agents.ForEach(static agent => agent.Stop());
         // A server waits longer after a long delivery.
         Pass(Publisher.SilenceMs + (2 * TickMs) + (WritesMuch ? LongDeliveryMs : 0));

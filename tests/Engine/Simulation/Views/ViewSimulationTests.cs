@@ -23,6 +23,7 @@ public sealed class ViewSimulationTests
             return;
         Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
         Assert.All(["pushed", "polled"], each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few deliveries were {each}"));
+        Assert.All(["source Watch", "source Requests"], each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too rarely {each}"));
         Assert.True(counts.GetValueOrDefault("in pieces") > seeds, "too few views have travelled in pieces");
         // Only every eighth seed writes enough for this.
         Assert.True(counts.GetValueOrDefault("out of credit") > seeds / 16, "too few agents have run out of credit");
@@ -47,6 +48,7 @@ public sealed class ViewSimulationTests
     [InlineData(ViewSabotage.GrantIgnored, "no convergence|old answer")]
     [InlineData(ViewSabotage.PushIsFree, "beyond the credit")]
     [InlineData(ViewSabotage.RefusedPushIgnored, "delivery is missing|no convergence")]
+    [InlineData(ViewSabotage.LateResponseTaken, "taken back")]
     public void Every_sabotage_is_found(ViewSabotage sabotage, string violation)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>

@@ -134,7 +134,7 @@ internal sealed class RandomLog
 
     private static string SecretOf(string token) => $"secret of {token}";
 
-    private ViewTopic AnyTopic(ViewKind kind) => ViewTopic.Named(kind, kind switch
+    public ViewTopic AnyTopic(ViewKind kind) => ViewTopic.Named(kind, kind switch
     {
         ViewKind.Key => Pick(s_keys),
         ViewKind.Prefix => Pick(s_prefixes),

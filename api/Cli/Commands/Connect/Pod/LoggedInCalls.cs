@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.Kubernetes;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Core;
 using Praetor.Core.Json;

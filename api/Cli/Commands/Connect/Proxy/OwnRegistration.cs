@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.ProxyFeed.Refusals;
 using Praetor.Api.Shapes;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
+using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Runtime.Datacenters;
 
@@ -12,7 +13,7 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
     public async Task ServeAsync(FedProxy proxy, TimeSpan drainTime, CancellationToken cancellation)
     {
         ProcessSignals.SurviveHangUp();
-        client.Headers[ProxyNeeds.ProxyHeader] = Uri.EscapeDataString(choice.Id);
+        client.Headers[ProxyTopics.ProxyHeader] = Uri.EscapeDataString(choice.Id);
         using ConsulClient watched = client.Over(new WatchedConnections(time));
         // Only the first signal is caught: a second one ends the process without waiting for connections.
         using (var interrupts = new Interrupts(cancellation))

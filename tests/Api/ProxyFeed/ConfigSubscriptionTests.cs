@@ -6,11 +6,13 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Topics;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 using Praetor.Tests.Mesh.Plans;
 using Praetor.Tests.Support;
@@ -18,7 +20,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.ProxyFeed;
 
 /// <summary>A layout that names a set which never arrives, or is refused.</summary>
-public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
+public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
@@ -30,11 +32,11 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     private readonly TaskCompletionSource _setRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Channel<DatacenterAnswer> _answers = Channel.CreateUnbounded<DatacenterAnswer>();
     private volatile bool _refusesLayout;
-    private SharedFollowers _shared = null!;
-    private FollowedPlan? _plan;
+    private SubscriptionHub _shared = null!;
+    private ConfigSubscription? _plan;
     private int _passes;
 
-    /// <summary>Completed when the follower has published the next change of the layout, and waits again.</summary>
+    /// <summary>Completed when the subscription has published the next change of the layout, and waits again.</summary>
     private TaskCompletionSource? _shown;
 
     private ProxyPlan Planned => _mesh.Plan("web-21000");
@@ -44,13 +46,10 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _mesh.RegisterSidecar("web", 21000);
         _mesh.RegisterSidecar("pay", 22000);
         Intend("allow");
-        _shared = new SharedFollowers((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this)
-        {
-            Hub = new((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this),
-        };
+        _shared = new SubscriptionHub((_, cancellation) => _answers.Reader.ReadAsync(cancellation), _time, this);
         ProxySource source = ProxySource.In(new(_shared, "", "node-web-21000"), "web-21000");
-        _plan = new FollowedPlan(source, _time, () => _changes.Writer.TryWrite(true));
-        Assert.NotNull((await NextAsync()).Value);
+        _plan = new ConfigSubscription(source, _shared, () => _changes.Writer.TryWrite(true));
+        Assert.NotNull((await NextAsync()).Plan);
         _mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "pay", LocalBindPort = 9000 }] });
         _writes.Writer.TryWrite(true);
         await NextAsync();
@@ -58,8 +57,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        if (_plan is not null)
-            await _plan.DisposeAsync();
+        _plan?.Dispose();
         await _shared.DisposeAsync();
     }
 
@@ -79,9 +77,9 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         Assert.True((await NextAsync()).IsPending);
 
         _time.Advance(SubscriptionGroup.Patience);
-        Followed<ProxyPlan> late = await NextAsync();
+        ShownOffer late = await NextAsync();
 
-        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Plan!));
         Assert.NotNull(late.Failure);
     }
 
@@ -89,11 +87,11 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     public async Task A_return_to_the_earlier_intentions_is_used_without_them_too()
     {
         await ChangeAsync("deny");
-        await UntilAsync(static state => state.Value is not null);
+        await UntilAsync(static state => state.Plan is not null);
 
-        Followed<ProxyPlan> back = await ChangeAsync("allow");
+        ShownOffer back = await ChangeAsync("allow");
 
-        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(back.Value!));
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(back.Plan!));
     }
 
     [Fact]
@@ -103,21 +101,21 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _writes.Writer.TryWrite(false);
         Intend("deny");
         Answer(Planned);
-        await UntilAsync(static state => state.Value is not null);
+        await UntilAsync(static state => state.Plan is not null);
 
         Intend("allow");
         _refusesLayout = false;
-        Followed<ProxyPlan> late = await UntilAsync(static state => state.Failure is not null);
+        ShownOffer late = await UntilAsync(static state => state.Failure is not null);
 
-        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Plan!));
     }
 
     [Fact]
     public async Task A_set_without_a_view_gets_its_endpoints_from_the_HTTP_API()
     {
-        Followed<ProxyPlan> whole = await RefuseSetAsync();
+        ShownOffer whole = await RefuseSetAsync();
 
-        Assert.Equal((MeshState.Json(Planned), null), (MeshState.Json(whole.Value!), whole.Failure));
+        Assert.Equal((MeshState.Json(Planned), null), (MeshState.Json(whole.Plan!), whole.Failure));
     }
 
     [Fact]
@@ -125,9 +123,9 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     {
         await RefuseSetAsync();
 
-        Followed<ProxyPlan> denied = await ChangeAsync("deny");
+        ShownOffer denied = await ChangeAsync("deny");
 
-        Assert.Equal((MeshState.Json(Planned), null), (MeshState.Json(denied.Value!), denied.Failure));
+        Assert.Equal((MeshState.Json(Planned), null), (MeshState.Json(denied.Plan!), denied.Failure));
     }
 
     [Fact]
@@ -139,9 +137,9 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await ChangeAsync("deny");
 
         Answer(older);
-        Followed<ProxyPlan> next = await UntilAsync(static state => state.Value!.Clusters[^1].Endpoints.Count == 2);
+        ShownOffer next = await UntilAsync(static state => state.Plan!.Clusters[^1].Endpoints.Count == 2);
 
-        Assert.Equal(MeshState.Json(Planned), MeshState.Json(next.Value!));
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(next.Plan!));
     }
 
     [Fact]
@@ -151,9 +149,9 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _answers.Writer.TryWrite(DatacenterAnswer.Failed("busy"));
         await UntilAsync(static state => state.Failure is not null);
 
-        Followed<ProxyPlan> denied = await ChangeAsync("deny");
+        ShownOffer denied = await ChangeAsync("deny");
 
-        Assert.Equal((MeshState.Json(Planned), "busy"), (MeshState.Json(denied.Value!), denied.Failure?.Text));
+        Assert.Equal((MeshState.Json(Planned), "busy"), (MeshState.Json(denied.Plan!), denied.Failure?.Text));
     }
 
     [Fact]
@@ -165,14 +163,14 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await UntilAsync(state =>
         {
             _answers.Writer.TryWrite(DatacenterAnswer.Failed("busy"));
-            return state is { Value: null, Failure: not null };
+            return state is { Plan: null, Failure: not null };
         });
 
         Intend("deny");
         _refusesLayout = false;
-        Followed<ProxyPlan> denied = await UntilAsync(static state => state.Value is not null);
+        ShownOffer denied = await UntilAsync(static state => state.Plan is not null);
 
-        Assert.Equal(MeshState.Json(Planned), MeshState.Json(denied.Value!));
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(denied.Plan!));
     }
 
     [Fact]
@@ -185,9 +183,9 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
         _mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [new() { DestinationName = "db", LocalBindPort = 9001 }] });
         await ShowAsync();
-        Followed<ProxyPlan> late = await UntilAsync(static state => state.Value is not null);
+        ShownOffer late = await UntilAsync(static state => state.Plan is not null);
 
-        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(WithoutSet(Planned)), MeshState.Json(late.Plan!));
         Assert.NotNull(late.Failure);
     }
 
@@ -206,16 +204,16 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         _writes.Writer.TryWrite(true);
         while (!shown.Task.IsCompleted)
             await PassAsync();
-        Followed<ProxyPlan> late = await UntilAsync(static state => state.Value is not null);
+        ShownOffer late = await UntilAsync(static state => state.Plan is not null);
 
-        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Value!));
+        Assert.Equal(MeshState.Json(Planned), MeshState.Json(late.Plan!));
     }
 
     [Fact]
     public async Task An_Envoy_gets_a_deny_that_waited_for_the_roots_although_a_new_upstream_waits_now()
     {
         (EnvoyInputs envoy, ProxySetup inUse, ProxyPlan denied) = await DenyWithoutRootsAsync();
-        await using EnvoyInputs owned = envoy;
+        using EnvoyInputs owned = envoy;
 
         await AddUpstreamAndRootsAsync();
         ProxySetup? setup;
@@ -229,7 +227,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     public async Task An_Envoy_that_is_registered_again_does_not_get_the_plan_that_waited_before()
     {
         (EnvoyInputs envoy, ProxySetup inUse, _) = await DenyWithoutRootsAsync();
-        await using EnvoyInputs owned = envoy;
+        using EnvoyInputs owned = envoy;
         _mesh.Apply(new DeregisterRequest("node-web-21000", "web-21000", "").Encode());
         await ShowAsync();
         Assert.Null(envoy.Compose(inUse));
@@ -278,7 +276,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     [Fact]
     public async Task The_set_ends_with_its_last_plan()
     {
-        await Interlocked.Exchange(ref _plan, null)!.DisposeAsync();
+        Interlocked.Exchange(ref _plan, null)!.Dispose();
 
         await _setLeft.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
     }
@@ -303,14 +301,14 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
 
     private async Task<(EnvoyInputs Envoy, ProxySetup InUse, ProxyPlan Denied)> DenyWithoutRootsAsync()
     {
-        await Interlocked.Exchange(ref _plan, null)!.DisposeAsync();
+        Interlocked.Exchange(ref _plan, null)!.Dispose();
         _mesh.RegisterSidecar("web", 21000);
         var inUse = new ProxySetup(Planned, [], new Dictionary<string, ProxyCertificate>());
         var request = new PlanRequest("node-web-21000", "web-21000", "dc1", true);
         var envoy = new EnvoyInputs(PartsFor(request), request, "", Caller.Unrestricted, static () => { }, static () => { });
         Intend("deny");
         await ShowAsync();
-        ProxyPlan denied = envoy.Plan.Whole().Value!;
+        ProxyPlan denied = envoy.Plan.Whole().Plan!;
         Assert.Null(envoy.Compose(inUse));
         return (envoy, inUse, denied);
     }
@@ -326,7 +324,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     private EnvoyParts PartsFor(PlanRequest request) => new()
     {
         Request = request,
-        Followers = _shared,
+        Subscriptions = _shared,
         Time = _time,
         Domains = [],
         RootChangeSpread = TimeSpan.Zero,
@@ -353,7 +351,7 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
     private void Answer(ProxyPlan plan) => _answers.Writer.TryWrite(new(200, 1, MeshState.FirstChanges(plan)));
 
     /// <summary>Returns the state after the view has brought another intention. No time passes.</summary>
-    private async Task<Followed<ProxyPlan>> ChangeAsync(string action)
+    private async Task<ShownOffer> ChangeAsync(string action)
     {
         Intend(action);
         await ShowAsync();
@@ -367,16 +365,16 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await shown.Task.WaitAsync(TestContext.Current.CancellationToken);
     }
 
-    private Task<Followed<ProxyPlan>> RefuseSetAsync()
+    private Task<ShownOffer> RefuseSetAsync()
     {
         _setRefused.SetResult();
         Answer(Planned);
-        return UntilAsync(static state => state.Value is not null);
+        return UntilAsync(static state => state.Plan is not null);
     }
 
-    private async Task<Followed<ProxyPlan>> UntilAsync(Func<Followed<ProxyPlan>, bool> isReached)
+    private async Task<ShownOffer> UntilAsync(Func<ShownOffer, bool> isReached)
     {
-        Followed<ProxyPlan> state;
+        ShownOffer state;
         while (!isReached(state = _plan!.Whole()))
             await PassAsync();
         return state;
@@ -389,13 +387,13 @@ public sealed class FollowedPlanTests : ITopicSource, IAsyncLifetime
         await Task.Delay(1, TestContext.Current.CancellationToken);
     }
 
-    private async Task<Followed<ProxyPlan>> NextAsync()
+    private async Task<ShownOffer> NextAsync()
     {
         await _changes.Reader.ReadAsync(TestContext.Current.CancellationToken);
         return _plan!.Whole();
     }
 
-    private sealed class Watch(FollowedPlanTests test, StateTopic topic) : ITopicWatch
+    private sealed class Watch(ConfigSubscriptionTests test, StateTopic topic) : ITopicWatch
     {
         private volatile StateRoot _read = topic.Read(test._mesh.Root);
         private TaskCompletionSource? _taken;

@@ -1,20 +1,15 @@
 using Praetor.Api.MeshTopics;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Mesh;
 
-namespace Praetor.Api.ProxyFeed;
+namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>What <see cref="NamedCertificates"/> and <see cref="RemoteEndpoints"/> ask for on behalf of one plan. Immutable.</summary>
 internal sealed class ProxyNeeds
 {
-    /// <summary>This header has the percent-encoded id of the proxy that asks.</summary>
-    public const string ProxyHeader = "X-Praetor-Proxy";
-
-    /// <summary>Its node, if that is not the agent's.</summary>
-    public const string NodeHeader = "X-Praetor-Node";
-
     private readonly HashSet<string> _identities = new(StringComparer.Ordinal);
     private readonly HashSet<string> _hosts = new(StringComparer.Ordinal);
     private readonly HashSet<Read> _reads = [];

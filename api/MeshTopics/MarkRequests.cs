@@ -3,9 +3,11 @@ using Praetor.Api.Client;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.Mesh.Supply;
+using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 
-namespace Praetor.Api.ProxyFeed.Refusals;
+namespace Praetor.Api.MeshTopics;
 
 /// <summary>The digests that an agent has given to a proxy in another process, while its token worked. Immutable.</summary>
 /// <param name="Seal">Of the mark.</param>
@@ -15,8 +17,15 @@ internal sealed record GivenMarks(string Seal, IReadOnlyDictionary<string, strin
     /// <summary>The id of the proxy follows. GET gives digests, and PUT judges a mark.</summary>
     public const string Path = "/v1/internal/mesh/mark/";
 
-    public static DatacenterRequest RequestOf(string id, AccessSubject subject) =>
-        new("GET", new ApiQuery(Path + Uri.EscapeDataString(id)).With("subject", subject.Name).ToString());
+    /// <summary>An agent that has restarted learns again what the mark stands for, and one with a new key gives a new mark.</summary>
+    private static readonly SubscriptionPolicy s_policy = SubscriptionPolicy.LastGood.PolledEvery(TimeSpan.FromMinutes(1));
+
+    public static Topic<GivenMarks> TopicOf(string id, AccessSubject subject) =>
+        new(new ApiQuery(Path + Uri.EscapeDataString(id)).With("subject", subject.Name).ToString(), s_policy)
+        {
+            FromBody = Read,
+            Sharing = Sharing.None,
+        };
 
     public static GivenMarks Read(ReadOnlyMemory<byte> answer)
     {
@@ -75,6 +84,16 @@ internal sealed record MarkQuestion(string Node, string Id, AccessMark Mark, Ref
 /// <param name="IsRegistered">True if the proxy is registered, although its token may not see that.</param>
 internal sealed record MarkAnswer(AccessVerdict Verdict, bool IsRegistered)
 {
+    private static readonly SubscriptionPolicy s_policy = SubscriptionPolicy.LastGood.PolledEvery(TimeSpan.FromMilliseconds(500));
+
+    /// <summary>Returns the topic of the verdict. Each request also reports how the proxy stands, so it is made anew.</summary>
+    public static Topic<MarkAnswer> TopicOf(Func<MarkQuestion> request) => new("verdict", s_policy)
+    {
+        Fetch = (send, cancellation) => send(request(), cancellation),
+        FromBody = Read,
+        Sharing = Sharing.None,
+    };
+
     public static MarkAnswer Read(ReadOnlyMemory<byte> answer)
     {
         using var json = JsonDocument.Parse(answer);
