@@ -12,7 +12,7 @@ using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Connections;
-using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Background;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Events;

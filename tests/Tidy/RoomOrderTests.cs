@@ -59,7 +59,7 @@ public class RoomOrderTests
         ("api", "Logging Watches"),
         ("api", "Proxy"),
         ("api", "MeshTopics"),
-        ("api", "ProxyFeed Integrations/Vault"),
+        ("api", "ProxyConfig Integrations/Vault"),
 
         // Pipeline is one room with the top of Http: a request holds its route, and the route's rules read the request.
         ("api/Http", "."),

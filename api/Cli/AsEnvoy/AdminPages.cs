@@ -4,7 +4,7 @@ using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Filtering;
 using Praetor.Transport.Http1;
 

@@ -7,7 +7,7 @@ using Praetor.Api.Hosting;
 using Praetor.Api.Logging;
 using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Transport.Sockets;
 

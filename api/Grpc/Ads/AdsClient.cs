@@ -43,7 +43,7 @@ internal sealed class AdsClient : IConfiguredStream, IDisposable
     /// <summary>The rights of the token when it was last checked.</summary>
     public Caller Caller { get; set; } = Caller.None;
 
-    /// <inheritdoc cref="ProxyFeed.IEnvoyStream.MeshSigners"/>
+    /// <inheritdoc cref="ProxyConfig.IEnvoyStream.MeshSigners"/>
     public string MeshSigners { get; set; } = "";
 
     /// <summary>Set by a feed once the stream is authorized for a registered proxy.</summary>

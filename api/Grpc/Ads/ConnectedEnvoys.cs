@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;

@@ -2,7 +2,7 @@ using Grpc.Core;
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Praetor.Api.ProxyFeed;
-using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Api.ProxyConfig;
+using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;

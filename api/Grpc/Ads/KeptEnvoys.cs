@@ -1,4 +1,4 @@
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;

@@ -1,5 +1,5 @@
-using Praetor.Api.ProxyFeed;
-using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Api.ProxyConfig;
+using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;

@@ -1,4 +1,4 @@
-using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 

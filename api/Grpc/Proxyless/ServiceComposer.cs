@@ -1,6 +1,6 @@
 using Praetor.Api.Grpc.Ads;
-using Praetor.Api.ProxyFeed;
 using Praetor.Api.MeshTopics;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;

@@ -1,7 +1,7 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 
 namespace Praetor.Api.Hosting.Gossip;
 

@@ -71,7 +71,7 @@ internal sealed class KeptAskers(string dataDirectory, ILogger log)
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             if (!_keeping.IsFailing)
-                ProxyFeed.FeedLog.HoldersNotKept(log, _file, failure.Message);
+                ProxyConfig.FeedLog.HoldersNotKept(log, _file, failure.Message);
             _keeping.Set(failure.Message);
         }
     }

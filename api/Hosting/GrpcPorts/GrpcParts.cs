@@ -3,7 +3,7 @@ using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Api.ProxyConfig.Refusals;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 

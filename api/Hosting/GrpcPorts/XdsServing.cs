@@ -4,7 +4,7 @@ using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Api.Grpc.Proxyless;
 using Praetor.Api.Hosting.Gossip;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Gossip;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;

@@ -6,7 +6,7 @@ using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Hosting.Handover;
 using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Runtime;

@@ -1,6 +1,6 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed.Refusals;
+using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.State;

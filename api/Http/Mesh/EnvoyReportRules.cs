@@ -1,5 +1,5 @@
 using Praetor.Api.Http.Mesh.Troubles;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;

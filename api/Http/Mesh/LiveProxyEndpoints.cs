@@ -3,7 +3,7 @@ using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;

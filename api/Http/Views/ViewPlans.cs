@@ -1,7 +1,7 @@
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;

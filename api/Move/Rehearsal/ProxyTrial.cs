@@ -1,6 +1,6 @@
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;

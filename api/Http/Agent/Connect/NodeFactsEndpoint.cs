@@ -3,7 +3,7 @@ using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Agent;

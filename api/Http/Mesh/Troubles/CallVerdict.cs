@@ -1,5 +1,5 @@
 using Praetor.Api.Proxy.Observing;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;

@@ -1,5 +1,5 @@
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;

@@ -1,4 +1,4 @@
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Supply;
 

@@ -119,7 +119,7 @@ internal sealed class ProxyFacts
     /// <summary>What a running proxy has not taken; empty for nothing. It follows the name of the proxy.</summary>
     public string Lag { get; private set; } = "";
 
-    /// <summary>See <see cref="ProxyFeed.IEnvoyStream.MeshSigners"/>.</summary>
+    /// <summary>See <see cref="ProxyConfig.IEnvoyStream.MeshSigners"/>.</summary>
     public string MeshSigners { get; private set; } = "";
 
     /// <summary>True if a listener is left closed, because something that it needs is broken or missing.</summary>

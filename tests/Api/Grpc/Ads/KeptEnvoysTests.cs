@@ -1,5 +1,5 @@
 using Praetor.Api.Grpc.Ads;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Grpc.Ads;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;

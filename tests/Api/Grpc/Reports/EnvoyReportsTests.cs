@@ -1,6 +1,6 @@
 using System.Text;
 using Praetor.Api.Http.Mesh;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;

@@ -1,7 +1,7 @@
 using System.Text;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Mesh.Troubles;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.State.Catalog;

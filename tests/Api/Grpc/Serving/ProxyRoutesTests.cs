@@ -7,7 +7,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Host;

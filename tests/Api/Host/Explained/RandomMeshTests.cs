@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Tests.Host.Proxies;
 
 namespace Praetor.Tests.Host.Explained;

@@ -1,5 +1,5 @@
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Mesh;

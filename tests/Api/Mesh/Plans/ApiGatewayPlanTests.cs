@@ -1,6 +1,6 @@
 using System.Text;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 

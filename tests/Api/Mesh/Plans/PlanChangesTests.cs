@@ -1,7 +1,7 @@
 using System.Text;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;

@@ -7,7 +7,7 @@ using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Memory;

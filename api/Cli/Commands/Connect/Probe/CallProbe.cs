@@ -9,7 +9,7 @@ using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Cli.Commands.Connect.Probe;

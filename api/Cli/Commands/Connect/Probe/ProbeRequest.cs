@@ -4,7 +4,7 @@ using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core.Background;
 using Praetor.Runtime.Outbound;
 using Praetor.Transport.Http1;

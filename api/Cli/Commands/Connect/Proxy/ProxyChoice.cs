@@ -8,10 +8,10 @@ namespace Praetor.Api.Cli.Commands.Connect.Proxy;
 /// <param name="Banner">Lines of the form <c>label: value</c>.</param>
 internal sealed record ProxyChoice(string Id, IReadOnlyList<string> Banner)
 {
-    /// <summary>See <see cref="ProxyFeed.ProxySource.PlanQuery"/>.</summary>
+    /// <summary>See <see cref="ProxyConfig.ProxySource.PlanQuery"/>.</summary>
     public string PlanQuery { get; init; } = "";
 
-    /// <summary>See <see cref="ProxyFeed.ProxySource.Node"/>.</summary>
+    /// <summary>See <see cref="ProxyConfig.ProxySource.Node"/>.</summary>
     public string Node { get; init; } = "";
 
     /// <summary>What the command registers. Optional.</summary>

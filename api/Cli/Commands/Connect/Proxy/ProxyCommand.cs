@@ -8,7 +8,7 @@ using Praetor.Api.Hosting;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Logging;
 using Praetor.Api.Proxy;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.State.Catalog;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyFeed;
+using Praetor.Api.ProxyConfig;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Cli.Commands.Connect.Proxy;
