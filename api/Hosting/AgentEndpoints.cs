@@ -51,8 +51,8 @@ internal static class AgentEndpoints
     private static LocalMesh MeshOf(AgentContext context, IDatacenter datacenter)
     {
         AgentConfig config = context.Config;
-        var mesh = new LocalMesh(datacenter.AskAsync, config.Datacenter, config.DefaultIntention, context.Time, Random.Shared.Next(),
-            context.LogOf("agent.connect"), datacenter.Topics);
+        var mesh = new LocalMesh(
+            datacenter.Subscriptions, config.Datacenter, config.DefaultIntention, Random.Shared.Next(), context.LogOf("agent.connect"));
         mesh.Leaves.Gauges = context.Leaves;
         return mesh;
     }

@@ -100,7 +100,7 @@ internal sealed class AgentStarter(AgentContext context) : IAsyncDisposable
         var reload = new ConfigReload(context, certificates, services, watches);
         AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
         if (agent.Mesh is not null)
-            context.Keep(await services.Agent.FollowCentralDefaultsAsync(datacenter.Subscriptions, cancellation).ConfigureAwait(false));
+            context.Keep(await services.Agent.UseCentralDefaultsAsync(datacenter.Subscriptions, cancellation).ConfigureAwait(false));
 
         AccessJudge judge = ProxyJudge.Of(context, datacenter, services.Agent);
         HttpApi http = _http = HttpApi.Start(context, certificates, datacenter, agent, events,

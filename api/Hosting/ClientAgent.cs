@@ -51,8 +51,8 @@ internal sealed class ClientAgent : IDatacenter
         };
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
-        Topics = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
-        Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
+        ViewTopics? watches = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
+        Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, watches, Random.Shared));
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
             OnWritten = () => _views?.NoteWrite(isLocal: true),
@@ -76,8 +76,6 @@ internal sealed class ClientAgent : IDatacenter
     public IRpcClient Calls { get; }
 
     public ICallerResolver? Callers => _callers;
-
-    public ITopicSource? Topics { get; }
 
     public SubscriptionHub Subscriptions { get; }
 

@@ -71,7 +71,7 @@ internal sealed class ConfiguredWatches(AgentContext context, LocalAgent agent, 
         {
             string secret = token.Length > 0 ? token : context.Tokens[AgentTokens.Default];
             Caller caller = await callers.CallerAsync(secret, cancellation).ConfigureAwait(false);
-            return caller.AccessorId == RemoteCallers.Unresolved ? null : caller.Authorizer;
+            return caller.AccessorId == Caller.Unresolved ? null : caller.Authorizer;
         }
         catch (Exception) when (!cancellation.IsCancellationRequested)
         {

@@ -15,7 +15,6 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.MeshTopics;
 using Praetor.Api.Move;
-using Praetor.Api.ProxyConfig;
 using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Api.Ui;
 using Praetor.Core.Background;

@@ -13,7 +13,6 @@ using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Subscriptions;
-using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting;
 
@@ -35,10 +34,7 @@ internal interface IDatacenter
     /// <summary>Resolves tokens; null while access control is off.</summary>
     ICallerResolver? Callers { get; }
 
-    /// <summary>Follows topics; null on a client agent without views.</summary>
-    ITopicSource? Topics { get; }
-
-    /// <summary>Runs the subscriptions of all proxies and gRPC programs at this agent.</summary>
+    /// <summary>Runs all subscriptions of this agent.</summary>
     SubscriptionHub Subscriptions { get; }
 
     /// <summary>Returns the state of consensus; null on a client agent.</summary>

@@ -40,11 +40,11 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
 
     public override int GetHashCode() => Endpoints.Count;
 
-    /// <summary>Reads an instance. One of another datacenter is far: its WAN address counts.</summary>
-    public static PlanEndpoint EndpointOf(JsonElement row, bool isFar, bool onlyPassing)
+    /// <summary>Reads an instance. For a remote one, its WAN address counts.</summary>
+    public static PlanEndpoint EndpointOf(JsonElement row, bool isRemote, bool onlyPassing)
     {
         (JsonElement node, JsonElement service) = (row.Field("Node"), row.Field("Service"));
-        JsonElement WanOf(JsonElement owner) => isFar ? owner.Field("TaggedAddresses").Field("wan") : default;
+        JsonElement WanOf(JsonElement owner) => isRemote ? owner.Field("TaggedAddresses").Field("wan") : default;
         string address = Texts.FirstOf(WanOf(service).Text("Address"), service.Text("Address"), WanOf(node).AsText(), node.Text("Address"));
         int port = (int)(WanOf(service).Number("Port") > 0 ? WanOf(service) : service).Number("Port");
         string[] statuses = [.. row.Field("Checks").Elements().Select(static check => check.Text("Status"))];
@@ -53,11 +53,11 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
         return EndpointOf(address, port, weight, onlyPassing ? isPassing : !statuses.Contains(CheckStatus.Critical));
     }
 
-    /// <summary>The same for an instance of a topic.</summary>
-    public static PlanEndpoint EndpointOf(ServiceInstance row, bool isFar, bool onlyPassing)
+    /// <summary>Converts an instance in a view or in the local state.</summary>
+    public static PlanEndpoint EndpointOf(ServiceInstance row, bool isRemote, bool onlyPassing)
     {
-        ServiceAddress? wan = isFar ? row.Service.TaggedAddresses?.GetValueOrDefault("wan") : null;
-        string? wanOfNode = isFar ? row.Node.TaggedAddresses?.GetValueOrDefault("wan") : null;
+        ServiceAddress? wan = isRemote ? row.Service.TaggedAddresses?.GetValueOrDefault("wan") : null;
+        string? wanOfNode = isRemote ? row.Node.TaggedAddresses?.GetValueOrDefault("wan") : null;
         string address = Texts.FirstOf(wan?.Address ?? "", row.Service.Address, wanOfNode ?? "", row.Node.Address);
         int weight = row.AllPassing ? row.Service.Weights.Passing : row.Service.Weights.Warning;
         return EndpointOf(address, wan?.Port > 0 ? wan.Port : row.Service.Port, weight, onlyPassing ? row.AllPassing : row.NotCritical);

@@ -29,7 +29,8 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     public static Topic<NodeFacts> TopicOf(string id) => new(Path + Uri.EscapeDataString(id), s_policy) { FromBody = Read };
 
     /// <summary>Returns the topic for a proxy that this agent configures. Its id is empty if it is on another node.</summary>
-    public static Topic<NodeFacts> TopicOf(LocalAgent agent, IReadOnlyList<string> domains, string id, TimeProvider time) => new(id, s_policy)
+    public static Topic<NodeFacts> TopicOf(
+        LocalAgent agent, IReadOnlyList<string> domains, string id, TimeProvider time) => new(id, s_policy)
     {
         Sharing = Sharing.None,
         Compute = async (subscription, stopping) =>

@@ -77,6 +77,8 @@ internal static class ProxyTopics
     public static Topic<ProxyCertificate> CertificateEntry(string id) =>
         new($"/v1/config/{ApiQuery.EscapePath(id)}", SubscriptionPolicy.LastGood)
         {
+            // It may have a private key, which a token must not get from a request that it sent before it lost the permission.
+            Sharing = Sharing.None,
             View = ViewTopic.Named(ViewKind.ConfigEntry, id),
             FromState = root => CertificateIn(root, id.Split('/', 2)),
             FromBody = static body =>

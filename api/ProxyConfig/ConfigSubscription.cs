@@ -28,7 +28,7 @@ internal sealed class ConfigSubscription : IDisposable
     private readonly Action _wake;
     private readonly Alarm _alarm;
 
-    /// <summary>The sets belong to the version that was last taken from it.</summary>
+    /// <summary><see cref="_sets"/> are those of the layout that was last taken from this subscriber.</summary>
     private readonly Subscriber<ConfigVersion> _config;
     private readonly EndpointSubscriptions _sets;
 
@@ -138,8 +138,8 @@ internal sealed class ConfigSubscription : IDisposable
         _alarm.Dispose();
     }
 
-    private Subscriber<ConfigVersion> Subscribe(ViewTopic? view) =>
-        _hub.Subscribe(ConfigVersion.TopicOf(_source.ConfigRequest, view), _source.Token, _wake);
+    private Subscriber<ConfigVersion> Subscribe(ViewTopic? view) => _hub.Subscribe(
+        ConfigVersion.TopicOf(new(_source.Node, _source.Id, _source.IsForEnvoy, _source.PlanQuery), view), _source.Token, _wake);
 
     /// <summary>Gives the supply one event, and carries out its effects.</summary>
     private PlanEffects Step(PlanEvent happened)

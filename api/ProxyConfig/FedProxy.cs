@@ -150,29 +150,29 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         long begun = time.GetTimestamp();
         var changed = new ChangeSignal();
         var presence = new ProxyPresence();
-        await using SubscriptionHub? own = source.Agent is null ? new(source.Ask, time) : null;
+        await using SubscriptionHub? own = source.Agent is null ? new(source.Ask, time, random: Random.Shared) : null;
         SubscriptionHub hub = own ?? source.Agent!.Subscriptions;
-        using var inputs = new ProxyInputs(source, fence, hub, changed.Raise, changed.Raise);
+        using var inputs = new SnapshotComposer(source, fence, hub, changed.Raise, changed.Raise);
         using IRefusalGuard guard = source.Agent is null ? new OutsideGuard(source, hub, changed.Raise)
             : new InsideGuard(source, time, changed.Raise);
         if (_inUse is not null)
-            inputs.Plan.Tell(new PlanEvent.Recalled(_inUse.Plan));
+            inputs.Config.Tell(new PlanEvent.Recalled(_inUse.Plan));
         ProxyPlan? lastPlan = null;
         ProxySetup? given = _inUse;
         var pace = new LoopPace(time, stopping);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
             Task change = changed.Next;
-            ShownOffer offer = inputs.Plan.Offer();
+            ShownOffer offer = inputs.Config.Offer();
             ProxySetup? setup = inputs.Compose(offer, _inUse, lastPlan, presence, guard.IsRegistered);
             if (setup is not null && offer.Plan is not null)
             {
-                inputs.Plan.Tell(new PlanEvent.Taken());
+                inputs.Config.Tell(new PlanEvent.Taken());
                 lastPlan = offer.Plan;
             }
 
             given = setup ?? given;
-            ProxySetup? guarded = given is null ? null : guard.Step(inputs.Plan.Answer, given);
+            ProxySetup? guarded = given is null ? null : guard.Step(inputs.Config.Answer, given);
             bool isForgotten = presence.State == Presence.Forgotten;
             if (guarded is not null && (setup is not null || guard.Refusal.IsRefused))
                 await (isForgotten || guard.Refusal.IsClosed ? CloseAsync(guarded) : UseAsync(guarded)).ConfigureAwait(false);
@@ -209,7 +209,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         };
     }
 
-    private ProxyProblem[] ProblemsOf(ShownOffer offer, ProxyInputs inputs, bool isForgotten)
+    private ProxyProblem[] ProblemsOf(ShownOffer offer, SnapshotComposer inputs, bool isForgotten)
     {
         ProxyProblem?[] all =
         [

@@ -60,10 +60,9 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, TimeProvid
             reported = trouble;
             DatacenterRequest report = ReportOf(status, plan, problems, closed, standing);
             // A refused token cannot report that. For a proxy outside the agent, RefusedAskers does.
-            ValueTask<DatacenterAnswer> sent = standing.Refusal is not null && source.Agent is { } agent
-                ? agent.Subscriptions.SendAsync(report, agent.OwnToken(), stopping)
-                : report.SendAsync(source.Ask, time, stopping);
-            await ((Task)sent.AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            string token = standing.Refusal is not null && source.Agent is { } agent ? agent.OwnToken() : source.Token;
+            Task sent = (report with { Token = token }).SendAsync(source.Ask, time, stopping).AsTask();
+            await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -27,7 +27,8 @@ internal sealed class NamedCertificates(ProxySource source, SubscriptionGroup in
     /// <param name="hosts">DNS names for the proxy's leaf.</param>
     /// <param name="inUse">The setup in use. Optional.</param>
     /// <param name="isPending">True if one still awaits its first answer. For an Envoy, also after any failure but a refusal.</param>
-    public SortedList<string, ProxyCertificate> Of(ProxyPlan plan, TrustedRoots roots, IReadOnlyList<string> hosts, ProxySetup? inUse, out bool isPending)
+    public SortedList<string, ProxyCertificate> Of(
+        ProxyPlan plan, TrustedRoots roots, IReadOnlyList<string> hosts, ProxySetup? inUse, out bool isPending)
     {
         bool isRotation = _roots?.TrustDomain == roots.TrustDomain && _roots.SigningKeyId != roots.SigningKeyId;
         (_roots, isPending) = (roots, false);
@@ -61,7 +62,8 @@ internal sealed class NamedCertificates(ProxySource source, SubscriptionGroup in
     /// <summary>Returns the names of all certificates in a plan.</summary>
     public static IEnumerable<string> NamesOf(ProxyPlan plan) =>
         plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
-            .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
+            .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? ""))
+            .Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
 
     private SubscriptionState<ProxyCertificate> Get(string name, Topic<ProxyCertificate> topic) =>
         inputs.Get(name, topic, ProblemKind.Certificate);
@@ -69,10 +71,10 @@ internal sealed class NamedCertificates(ProxySource source, SubscriptionGroup in
     /// <summary>Subscribes to the two files that an entry names. Each proxy has its own fence, so proxies do not share them.</summary>
     private SubscriptionState<ProxyCertificate> Files(string name, SubscriptionState<ProxyCertificate> entry)
     {
-        SubscriptionState<ProxyCertificate> Read(ProxyCertificate paths) => Get(name, new($"files\0{paths.ChainPem}\0{paths.KeyPem}", s_files)
+        SubscriptionState<ProxyCertificate> Read(ProxyCertificate at) => Get(name, new($"files\0{at.ChainPem}\0{at.KeyPem}", s_files)
         {
             Sharing = Sharing.None,
-            Fetch = (_, _) => new(ReadFiles(paths.ChainPem, paths.KeyPem)),
+            Fetch = (_, _) => new(ReadFiles(at.ChainPem, at.KeyPem)),
             FromBody = ReadPair,
         });
 

@@ -68,7 +68,7 @@ internal sealed record ProxyLeaf(ProxyCertificate Pair, DateTimeOffset ValidAfte
             {
                 if (current is not null)
                     gauge.Show(current.ValidBefore, hasFailed: failure is not null);
-                // The first proxy still has the former leaf. Another one that shares this subscription may have none.
+                // During an outage, a proxy that joins without a leaf gets the one that the first proxy has in use.
                 ProxyLeaf? shown = current ?? (isShared && failure is { IsFinal: false } ? former : null);
                 subscription.Publish(shown?.Pair, failure);
             }

@@ -10,7 +10,7 @@ namespace Praetor.Api.ProxyConfig;
 
 /// <summary>Where the setups of one proxy come from.</summary>
 /// <param name="Id">Id of the proxy on its node.</param>
-/// <param name="Ask">Sends requests to the HTTP API, always with the token of the proxy.</param>
+/// <param name="Ask">Sends requests to the HTTP API. Outside an agent, it adds the token of the proxy.</param>
 internal sealed record ProxySource(string Id, DatacenterCall Ask)
 {
     /// <summary>The agent does not run a proxy whose service meta has <see cref="External"/> under this key.</summary>
@@ -70,16 +70,8 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>After a change of the root, certificates are renewed at a random moment within this time.</summary>
     public TimeSpan RootChangeSpread { get; init; } = RenewalTimes.Window;
 
-    /// <summary>Reads its whole config.</summary>
-    public WantedPlan ConfigRequest => new(Node, Id, IsForEnvoy, PlanQuery);
-
     /// <summary>Returns the source of a proxy that is fed inside an agent.</summary>
-    public static ProxySource In(FeedingAgent agent, string id) =>
-        new(id, (request, cancellation) => agent.Subscriptions.SendAsync(request, agent.Token, cancellation))
-        {
-            Agent = agent,
-            Node = agent.Node,
-        };
+    public static ProxySource In(FeedingAgent agent, string id) => new(id, agent.Subscriptions.Send) { Agent = agent, Node = agent.Node };
 
     public override string ToString() => Id;
 }

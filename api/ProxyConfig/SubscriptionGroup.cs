@@ -1,5 +1,4 @@
 using Praetor.Core.Acl;
-using Praetor.Core.Background;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Subscriptions;
@@ -21,8 +20,11 @@ internal sealed class SubscriptionGroup(SubscriptionHub hub, string token, Actio
 
     private readonly Dictionary<(Type, string), IInput> _inputs = [];
 
-    /// <summary>Cancelled when the current wait has lasted long enough. Null between waits.</summary>
-    private CancellationTokenSource? _patience;
+    /// <summary>When the current wait has lasted long enough. Null between waits.</summary>
+    private long? _waitsUntilMs;
+
+    /// <summary>The time at the start of this round, so that all of it agrees on whether the wait is over.</summary>
+    private long _roundMs;
 
     /// <summary>The earliest time at which a core has asked for another round, in this one.</summary>
     private long? _wakeAtMs;
@@ -33,11 +35,11 @@ internal sealed class SubscriptionGroup(SubscriptionHub hub, string token, Actio
     public Alarm Alarm => field ??= new Alarm(Time, changed);
 
     /// <summary>True if a new input of this round may still get its first value in time.</summary>
-    public bool IsWaiting => _patience is { IsCancellationRequested: false }
+    public bool IsWaiting => _roundMs < _waitsUntilMs
         && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true, IsPending: true });
 
     /// <summary>False if another round would see the same. A repeated failure is no change.</summary>
-    public bool HasChanged => _patience is not null || Alarm.HasRung || _inputs.Values.Any(static input => input.HasChanged);
+    public bool HasChanged => _waitsUntilMs is not null || Alarm.HasRung || _inputs.Values.Any(static input => input.HasChanged);
 
     /// <summary>Why inputs are not current.</summary>
     public IEnumerable<ProxyProblem> Failures => _inputs.Values.Select(static input => input.Problem).OfType<ProxyProblem>();
@@ -51,8 +53,8 @@ internal sealed class SubscriptionGroup(SubscriptionHub hub, string token, Actio
         if (!_inputs.TryGetValue((typeof(T), topic.Key), out IInput? input))
         {
             _inputs[(typeof(T), topic.Key)] = input = new Input<T>(subject, kind, hub.Subscribe(topic, token, changed, permissions));
-            if (_patience is null && input.IsPending)
-                (_patience = Time.Deadline(Patience)).Token.Register(changed);
+            if (input.IsPending)
+                _waitsUntilMs ??= _roundMs + (long)Patience.TotalMilliseconds;
         }
 
         input.IsUsed = true;
@@ -69,6 +71,7 @@ internal sealed class SubscriptionGroup(SubscriptionHub hub, string token, Actio
     /// <summary>Begins a round. Within it, no input changes.</summary>
     public void BeginRound()
     {
+        _roundMs = Alarm.NowMs;
         _wakeAtMs = null;
         foreach (IInput input in _inputs.Values)
             input.BeginRound();
@@ -77,19 +80,13 @@ internal sealed class SubscriptionGroup(SubscriptionHub hub, string token, Actio
     /// <summary>Ends a round, and unsubscribes from the topics that it did not get.</summary>
     public void EndRound()
     {
+        if (!IsWaiting)
+            _waitsUntilMs = null;
+        WakeAt(_waitsUntilMs);
         Alarm.Set(_wakeAtMs);
-        if (_patience is { } over && !IsWaiting)
-        {
-            // The time may have run out after the round decided to wait, and disposing can drop the callback.
-            if (over.IsCancellationRequested)
-                changed();
-            over.Dispose();
-            _patience = null;
-        }
-
         foreach (((Type, string) key, IInput input) in _inputs)
         {
-            input.IsNew &= _patience is not null;
+            input.IsNew &= _waitsUntilMs is not null;
             if (!input.IsUsed && _inputs.Remove(key))
                 input.Dispose();
         }
@@ -97,7 +94,6 @@ internal sealed class SubscriptionGroup(SubscriptionHub hub, string token, Actio
 
     public void Dispose()
     {
-        _patience?.Dispose();
         BeginRound();
         EndRound();
     }

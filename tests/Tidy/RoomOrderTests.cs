@@ -110,6 +110,11 @@ public class RoomOrderTests
         Assert.Empty(new RoomOrder([("api", "AuthMethods Proxy")]).Against(s_compiled.Value.Concat(RoomOrder.WrittenArrows())));
 
     [Fact]
+    public void The_config_of_a_proxy_knows_no_URL() => Assert.DoesNotContain(
+        Directory.GetFiles(Path.Combine(Repository.Top(), "api/ProxyConfig"), "*.cs", SearchOption.AllDirectories),
+        static file => File.ReadAllText(file).Contains("/v1/", StringComparison.Ordinal));
+
+    [Fact]
     public void Every_exception_is_still_needed()
     {
         HashSet<(string, string)> against = [.. s_order.Against(s_compiled.Value).Select(found => (found.From, found.To))];

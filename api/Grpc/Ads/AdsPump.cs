@@ -5,7 +5,6 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime;
-using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -164,7 +163,7 @@ internal sealed class AdsPump(
 
     /// <summary>Only an Envoy that runs has something to close. A denial by the down policy is no refusal.</summary>
     private bool MayHold(AdsClient client, DeltaRequest first) =>
-        Refused is not null && client.Caller.AccessorId != RemoteCallers.Unresolved
+        Refused is not null && client.Caller.AccessorId != Caller.Unresolved
         && first is { InitialVersions.Count: > 0, Node: { Id.Length: > 0, IsTooOld: false } };
 
     private async Task<DeltaRequest?> FirstRequestAsync(TimeProvider time)

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Core.Acl;
-using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -18,7 +17,7 @@ internal sealed class AnonymousStreams(long maxBytes = 128 << 20)
 
     /// <summary>Returns what a stream counts for now. Without access control, none counts.</summary>
     public static long BytesOf(AdsClient client) =>
-        client is { IsAdmitted: false, Caller.AccessorId: AclBuiltIn.AnonymousAccessor or RemoteCallers.Unresolved }
+        client is { IsAdmitted: false, Caller.AccessorId: AclBuiltIn.AnonymousAccessor or Caller.Unresolved }
             ? BytesOfAStream + client.SubscriptionBytes
             : 0;
 

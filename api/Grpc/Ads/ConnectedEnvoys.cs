@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Praetor.Api.ProxyConfig;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
-using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -92,7 +92,7 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
     public void End(string readerToken)
     {
         bool isDenied = client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied or StatusCode.Aborted;
-        if (isDenied && !RemoteCallers.IsOfDownPolicy(client.EndCause))
+        if (isDenied && !Caller.IsOfDownPolicy(client.EndCause))
             Problems = [new("its token, or that of its registration, is refused", ProblemKind.Plan) { IsOfToken = true }];
         if (client.EndCode is StatusCode.Unauthenticated or StatusCode.PermissionDenied)
             Token = readerToken;

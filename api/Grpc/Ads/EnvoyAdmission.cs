@@ -159,14 +159,14 @@ internal sealed class EnvoyAdmission : IDisposable
             Caller reader = await _parts.Callers.CallerAsync(token, ending).ConfigureAwait(false);
             reader.RefuseIfMissing(reader.Authorizer.Missing(ProxyRights.Needed(service)));
             // A down policy does not show that a refused token works again.
-            if (Borrowing is not null && reader.AccessorId == RemoteCallers.Unresolved)
+            if (Borrowing is not null && reader.AccessorId == Caller.Unresolved)
                 return Borrow(token);
             Borrowing = null;
             return (token, reader);
         }
         catch (PermissionDeniedException refusal)
         {
-            bool isRefused = Borrowing is not null || !RemoteCallers.IsOfDownPolicy(refusal.Message);
+            bool isRefused = Borrowing is not null || !Caller.IsOfDownPolicy(refusal.Message);
             if (!isRefused || token == _client.Token)
                 throw EnvoyStatus.Aborted(new PermissionDeniedException($"the token of the registration is refused: {refusal.Message}"));
             if (Borrowing is null)

@@ -128,7 +128,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_inputs is null)
         {
             ProxyPlan? predecessor = _inUse is not null ? null
-                : await parts.Kept.FarPlanAsync(_admission.Request, token, client.Token, client.Caller).ConfigureAwait(false);
+                : parts.Kept.FarPlan(_admission.Request, token, client.Token, client.Caller);
             _inputs = new EnvoyInputs(parts, _admission.Request, token, reader, OnPlanChanged, OnOthersChanged, predecessor);
             if (_inUse is not null || _admission.HasReconnected)
                 _inputs.Plan.Tell(new PlanEvent.Recalled(InUse: null));
@@ -303,7 +303,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         // A closed proxy of the catalog can only be registered again by the servers.
         bool mayTakeKept = _presence.MayTakeKept && (_inUse is null || _admission.IsLocal);
         if (setup is null && mayTakeKept && _admission is { Envoy: not null, MayGoWithoutServers: true })
-            return await KeptSetupAsync(inputs).ConfigureAwait(false);
+            return KeptSetup(inputs);
         // A proxy that was registered a moment ago is admitted by the next update.
         if (setup is null || _admission.Envoy is not null)
             return setup;
@@ -313,13 +313,13 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     }
 
     /// <summary>The stream's own inputs come first, because kept ones may lag behind a write that has just been answered.</summary>
-    private async ValueTask<ProxySetup?> KeptSetupAsync(EnvoyInputs own)
+    private ProxySetup? KeptSetup(EnvoyInputs own)
     {
         if (client.NowUs >= _keptAtUs)
         {
             if (parts.Kept.Find(_admission.Request, _admission.ReaderToken, client.Token, client.Caller) is var (kept, rights)
                 && kept.MayStandInFor(own)
-                && await kept.ComposeAsync().ConfigureAwait(false) is { } setup && setup.Plan.Service == _admission.Envoy!.Service)
+                && kept.Compose() is { } setup && setup.Plan.Service == _admission.Envoy!.Service)
             {
                 _keptFor = rights;
                 return setup;

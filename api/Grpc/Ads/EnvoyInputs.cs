@@ -17,7 +17,7 @@ internal sealed class EnvoyInputs : IDisposable
 {
     private readonly string _token;
     private readonly Caller _reader;
-    private readonly ProxyInputs _inputs;
+    private readonly SnapshotComposer _inputs;
     private ProxyProblem? _planFailure;
     private volatile Action _planChanged;
     private volatile Action? _othersChanged;
@@ -45,16 +45,16 @@ internal sealed class EnvoyInputs : IDisposable
             Leaves = parts.Leaves,
             Predecessor = predecessor,
         };
-        _inputs = new ProxyInputs(source, ProxyFence.None, agent.Subscriptions, () => _planChanged(), () => _othersChanged?.Invoke());
+        _inputs = new SnapshotComposer(source, ProxyFence.None, agent.Subscriptions, () => _planChanged(), () => _othersChanged?.Invoke());
     }
 
-    public ConfigSubscription Plan => _inputs.Plan;
+    public ConfigSubscription Plan => _inputs.Config;
 
     /// <summary>Whether the catalog had the proxy at the last setup. Null if that could not be told.</summary>
     public bool? IsInCatalog { get; private set; }
 
     /// <summary>True if an input beside the plan has changed since the last setup.</summary>
-    public bool HasNews => _inputs.HasNews;
+    public bool HasNews => _inputs.HasChanged;
 
     /// <summary>Why inputs are not current.</summary>
     public IEnumerable<ProxyProblem> Failures => _planFailure is { } failure ? _inputs.Failures.Prepend(failure) : _inputs.Failures;
@@ -63,7 +63,7 @@ internal sealed class EnvoyInputs : IDisposable
 
     /// <summary>True if these are read with the same token as others, and its rights are not known to have changed.</summary>
     public bool MayStandInFor(EnvoyInputs other) => other._token == _token
-        && (RemoteCallers.AreSame(other._reader, _reader) || other._reader.AccessorId == RemoteCallers.Unresolved);
+        && (RemoteCallers.AreSame(other._reader, _reader) || other._reader.AccessorId == Caller.Unresolved);
 
     /// <summary>Goes on following without calling back, so that nothing refers to the stream any more.</summary>
     public void LeaveStream()

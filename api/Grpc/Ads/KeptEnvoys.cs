@@ -1,4 +1,3 @@
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
@@ -70,13 +69,13 @@ internal sealed class KeptEnvoys(
     }
 
     /// <summary>Returns a plan with the newest far endpoints that an earlier stream knows; null if the new one may have none.</summary>
-    public async ValueTask<ProxyPlan?> FarPlanAsync(PlanRequest proxy, string reader, string token, Caller caller)
+    public ProxyPlan? FarPlan(PlanRequest proxy, string reader, string token, Caller caller)
     {
         if (EntryOf(proxy) is not { } entry)
             return stored?.Find(proxy, reader, token, caller);
         if (entry.Tokens.RightsOf(reader, token, caller) is null)
             return null;
-        return entry.Inputs is { } inputs ? await inputs.FarPlanAsync().ConfigureAwait(false) : entry.Far;
+        return entry.Inputs?.FarPlan() ?? entry.Far;
     }
 
     public async ValueTask DisposeAsync()
@@ -90,7 +89,7 @@ internal sealed class KeptEnvoys(
 
         await _duties.StopAsync().ConfigureAwait(false);
         foreach (Entry entry in entries)
-            await entry.EndAsync().ConfigureAwait(false);
+            entry.End();
     }
 
     private static Key KeyOf(PlanRequest proxy) => new(proxy.Node, proxy.Id);
@@ -110,7 +109,7 @@ internal sealed class KeptEnvoys(
                 (dropped, _entries[key]) = (_entries.GetValueOrDefault(key), entry);
         }
 
-        _duties.Track("end of an Envoy's inputs", dropped?.EndAsync());
+        dropped?.End();
     }
 
     private async Task ReviewAsync(Key key, Entry entry)
@@ -129,7 +128,7 @@ internal sealed class KeptEnvoys(
             stored?.Remove(key.Node, key.Id);
         }
 
-        _duties.Track("end of an Envoy's inputs", entry.EndAsync());
+        entry.End();
     }
 
     private sealed record Key(string Node, string Id);
@@ -147,10 +146,10 @@ internal sealed class KeptEnvoys(
 
         public ITimer? Timer { get; set; }
 
-        public Task EndAsync()
+        public void End()
         {
             Timer?.Dispose();
-            return Inputs?.EndAsync() ?? Task.CompletedTask;
+            Inputs?.Dispose();
         }
     }
 }

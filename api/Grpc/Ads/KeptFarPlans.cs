@@ -5,7 +5,6 @@ using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Subscriptions;
 using Praetor.Storage;
 
@@ -87,7 +86,7 @@ internal sealed class KeptFarPlans : IAsyncDisposable
             entry = _entries.GetValueOrDefault((proxy.Node, proxy.Id));
         if (entry is null || IsOver(entry) || entry.Reader != DigestOf(proxy, reader))
             return null;
-        bool isKnown = caller.AccessorId != RemoteCallers.Unresolved || entry.Stream == DigestOf(proxy, token);
+        bool isKnown = caller.AccessorId != Caller.Unresolved || entry.Stream == DigestOf(proxy, token);
         return isKnown ? KeptFarFile.PlanOf(entry.Clusters) : null;
     }
 

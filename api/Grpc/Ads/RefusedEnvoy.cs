@@ -182,7 +182,7 @@ internal sealed class RefusedEnvoy : IEnvoyStream
         {
             Caller caller = await _parts.Callers.CallerAsync(_token, ending).ConfigureAwait(false);
             ServiceRecord? proxy = _parts.Judge.Find(Node, Id);
-            return caller.AccessorId != RemoteCallers.Unresolved
+            return caller.AccessorId != Caller.Unresolved
                 && (proxy is null || caller.Authorizer.Allows(ProxyRights.Needed(ProxyRights.ServiceOf(proxy))));
         }
         catch (Exception refusal) when (refusal is PermissionDeniedException or OverloadedException)

@@ -23,7 +23,7 @@ internal sealed class ServedTokens(string service, string reader, string stream,
     /// <param name="caller">Behind that token.</param>
     public Authorizer? RightsOf(string ownReader, string token, Caller caller) =>
         ownReader != reader ? null
-        : caller.AccessorId != RemoteCallers.Unresolved ? caller.Authorizer
+        : caller.AccessorId != Caller.Unresolved ? caller.Authorizer
         : token == stream ? _rights
         : null;
 
@@ -48,7 +48,7 @@ internal sealed class ServedTokens(string service, string reader, string stream,
         try
         {
             Caller caller = await callers.CallerAsync(token, CancellationToken.None).ConfigureAwait(false);
-            return caller.AccessorId == RemoteCallers.Unresolved ? ifUnresolved
+            return caller.AccessorId == Caller.Unresolved ? ifUnresolved
                 : caller.Authorizer.Allows(ProxyRights.Needed(service)) ? caller.Authorizer
                 : null;
         }

@@ -2,8 +2,8 @@ using System.Globalization;
 using Grpc.Core;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Serving;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Xds;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Api.Grpc.Proxyless;
@@ -158,7 +158,7 @@ internal sealed class ProxylessFeed(AdsClient client, ServiceSubscriptions servi
         }
 
         // The client keeps what it has and tries again. A closed service would fail its calls throughout the outage.
-        if (client.Caller.AccessorId == RemoteCallers.Unresolved)
+        if (client.Caller.AccessorId == Caller.Unresolved)
             throw GrpcStatus.Of(StatusCode.Unavailable, "no server can tell the rights of the token");
         if (called.IsDenied)
             return called.Resources;

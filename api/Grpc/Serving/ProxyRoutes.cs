@@ -3,8 +3,6 @@ using Praetor.Api.Http.Connect;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Acl;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;

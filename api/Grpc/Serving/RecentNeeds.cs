@@ -1,11 +1,11 @@
 using Praetor.Api.Http;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Grpc.Serving;
@@ -14,7 +14,7 @@ namespace Praetor.Api.Grpc.Serving;
 /// Checks a request against the proxy's plan, which is read with the request's token. A proxy asks for all its inputs at once, so plans
 /// are cached briefly. A request that the cached plan does not allow causes a new read. Thread-safe.
 /// </summary>
-internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> domains, TimeProvider time, ITopicSource? topics = null)
+internal sealed class RecentNeeds(SubscriptionHub hub, IReadOnlyList<string> domains)
 {
     /// <summary>How long a proxy can still get what was removed from its plan.</summary>
     private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(10);
@@ -36,7 +36,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
             {
                 if (_plans.Count >= MaxPlans)
                     _plans.Clear();
-                _plans[key] = plan = new Plan(Task.Run(() => ReadAsync(key)), time.GetTimestamp());
+                _plans[key] = plan = new Plan(Task.Run(() => ReadAsync(key)), hub.Time.GetTimestamp());
             }
 
             reading = plan.Outcome;
@@ -57,18 +57,18 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
     }
 
     private bool Allows(Plan plan, Func<ProxyNeeds, bool> isNeeded) =>
-        time.GetElapsedTime(plan.AskedAt) < s_lifetime && plan.Outcome.Result.Needs is { } needs && isNeeded(needs);
+        hub.Time.GetElapsedTime(plan.AskedAt) < s_lifetime && plan.Outcome.Result.Needs is { } needs && isNeeded(needs);
 
     private async Task<Outcome> ReadAsync(Key key)
     {
         try
         {
             ViewTopic topic = ViewTopic.OfPlan(key.Node, key.Id, isForEnvoy: false);
-            using ITopicWatch? watch = topics is null ? null : await topics.OpenAsync(key.Token, topic, "", default).ConfigureAwait(false);
+            using ITopicWatch? watch = hub.Watches is { } watches ? await watches.OpenAsync(key.Token, topic, "", default) : null;
             if (watch?.Read()?.Computed is PlanLayout { Plan: { } plan })
                 return new(new ProxyNeeds(plan, domains), null);
-            DatacenterAnswer answer = await ask(new WantedPlan(key.Node, key.Id) { Token = key.Token }, default);
-            return answer.As(static body => PlanReader.Read(body.Span)).Value is { } asked
+            DatacenterAnswer answer = await hub.Send(new WantedPlan(key.Node, key.Id) { Token = key.Token }, default);
+            return answer.ValueOf(static body => PlanReader.Read(body.Span)) is { } asked
                 ? new(new ProxyNeeds(asked, domains), null)
                 : new(null, answer.Failure);
         }

@@ -90,7 +90,7 @@ internal sealed class ClientEnrollment : IEnrolledAgent
     {
         _pools = datacenter.Pools;
         int seed = RandomNumberGenerator.GetInt32(int.MaxValue);
-        var renewal = new AgentRenewal(this, datacenter.AskAsync, _context.Time, seed, _log) { Topics = datacenter.Topics };
+        var renewal = new AgentRenewal(this, datacenter.Subscriptions, _context.Time, seed, _log);
         (datacenter.Calls as RpcClient)?.OnDialed = renewal.Refusals.Note;
         _context.Duties.Loop("agent certificate", renewal.RunAsync);
     }

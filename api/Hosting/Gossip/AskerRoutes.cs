@@ -1,7 +1,6 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 
 namespace Praetor.Api.Hosting.Gossip;
 

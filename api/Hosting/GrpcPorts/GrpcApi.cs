@@ -4,10 +4,8 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Http.Agent;
-using Praetor.Api.Http.Connections;
 using Praetor.Core.Background;
 using Praetor.Transport.Peering;
-using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 
@@ -75,7 +73,7 @@ internal sealed class GrpcApi
         if (!_hasPlainListener && !_hasTlsListener)
             return;
         GrpcServiceList.Add(Server, parts);
-        var needs = new RecentNeeds(parts.Datacenter.AskAsync, Config.Dns.Domains, parts.Http.Time, parts.Datacenter.Topics);
+        var needs = new RecentNeeds(parts.Datacenter.Subscriptions, Config.Dns.Domains);
         if (Config.Mesh.ConnectEnabled)
             Server.ProxyRoutes = new ProxyRoutes(parts.Http, parts.Routes, needs, Config.Server);
         // Kept a second time, to stop before the parts that the services use.

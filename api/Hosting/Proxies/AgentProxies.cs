@@ -9,7 +9,6 @@ using Praetor.Api.Proxy;
 using Praetor.Api.ProxyConfig;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
-using Praetor.Runtime;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Subscriptions;
 
@@ -303,7 +302,10 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             if (!_proxies.ContainsKey(id))
                 FeedLog.RunsHere(_context.LogOf("proxy"), id);
             Topic<NodeFacts> Facts() => NodeFacts.TopicOf(agent, _context.Config.Dns.Domains, id, _context.Time);
-            var feeding = new FeedingAgent(subscriptions, token, _context.Config.NodeName, Facts) { OwnToken = () => _context.Tokens.OfAgent };
+            var feeding = new FeedingAgent(subscriptions, token, _context.Config.NodeName, Facts)
+            {
+                OwnToken = () => _context.Tokens.OfAgent,
+            };
             ProxySource source = ProxySource.In(feeding, id) with
             {
                 RootChangeSpread = _context.Config.Mesh.RootChangeSpread,

@@ -3,23 +3,17 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.PreparedQueries;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Acl;
-using Praetor.Core.Background;
-using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Coordinates;
-using Praetor.Core.Views;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
-using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting.Server;
 

@@ -16,7 +16,6 @@ using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
-using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Changes;
@@ -57,6 +56,9 @@ internal sealed class ServerAgent : IDatacenter
     private readonly DevBootstrap? _dev;
     private Action _bind = null!;
     private ForwardedHttp? _own;
+
+    /// <summary>Serves the subscriptions of this server, which the request limits of its clients must not stop.</summary>
+    private ForwardedHttp? _unlimited;
     private OwnAnswers? _answers;
     private Peerings? _peerings;
     private Func<ClientContacts> _clients = static () => ClientContacts.None;
@@ -65,8 +67,9 @@ internal sealed class ServerAgent : IDatacenter
     {
         (_context, _server, _tokens, _directory, _callee, Pools) = (context, server, tokens, directory, callee, pools);
         Calls = calls;
-        Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
-        Subscriptions = context.Keep(new SubscriptionHub(AskAsync, context.Time, Topics));
+        var watches = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
+        Subscriptions = context.Keep(new SubscriptionHub(
+            (request, cancellation) => AskAsync(request, _unlimited, cancellation), context.Time, watches, Random.Shared));
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
@@ -110,8 +113,6 @@ internal sealed class ServerAgent : IDatacenter
     public IRpcClient Calls { get; }
 
     public ICallerResolver? Callers => _tokens.Callers;
-
-    public ITopicSource? Topics { get; }
 
     public SubscriptionHub Subscriptions { get; }
 
@@ -253,6 +254,7 @@ internal sealed class ServerAgent : IDatacenter
         _callee.Http = (request, cancelled) => ofAgents.AnswerAsync(request, _loss, cancelled);
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = ofAgents;
+        _unlimited = new ForwardedHttp(new ApiApplication(forAgents, state));
         _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target, cancelled) => datacenter == options.Datacenter
             ? AskAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
             : _forwarder.AskAsync(request, datacenter, "GET", target, default, cancelled), _context.Time);
@@ -278,18 +280,21 @@ internal sealed class ServerAgent : IDatacenter
     public IDnsListener ListenDns(DnsServerOptions options) =>
         DnsServer.Start(options, StateForDns(_standIns.Dns), _context.Time, _context.LogOf("agent.dns"));
 
-    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
-    {
-        if (_server.Freshness.IsAside)
-            return _standIns.Own.SendAsync(request, cancellation);
-        bool isRemote = request.Datacenter.Length > 0 && request.Datacenter != _context.Config.Datacenter;
-        return (request is TypedRequest || isRemote ? _answers?.AskAsync(request, cancellation) : _own?.AskAsync(request, cancellation))
-            ?? throw new IOException("agent is starting");
-    }
+    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
+        AskAsync(request, _own, cancellation);
 
     public Task<bool> BeforeLeaveAsync(bool isSignal, CancellationToken cancellation) => _departure.BeginAsync(isSignal, cancellation);
 
     public Task AfterLeaveAsync(CancellationToken cancellation) => _departure.DrainAsync(cancellation);
+
+    private ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, ForwardedHttp? routes, CancellationToken cancellation)
+    {
+        if (_server.Freshness.IsAside)
+            return _standIns.Own.SendAsync(request, cancellation);
+        bool isRemote = request.Datacenter.Length > 0 && request.Datacenter != _context.Config.Datacenter;
+        return (request is TypedRequest || isRemote ? _answers?.AskAsync(request, cancellation) : routes?.AskAsync(request, cancellation))
+            ?? throw new IOException("agent is starting");
+    }
 
     private void SetLimits(AgentConfig config)
     {

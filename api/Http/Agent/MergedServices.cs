@@ -1,11 +1,7 @@
 using Praetor.Core.Background;
-using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
-using Praetor.Core.State.ConfigEntries;
-using Praetor.Core.Views;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;

@@ -116,7 +116,7 @@ internal sealed class RequestBill
         ? route.Rules is { IsLimited: true } and ({ IsPublic: false } or { IsCheckedByServer: true }) && request.HasResponseStarted && request.AnsweredStatus is 200 or 404
         : IsResolved(request.Caller);
 
-    private static bool IsResolved(Caller caller) => caller.AccessorId is not ("" or RemoteCallers.Unresolved);
+    private static bool IsResolved(Caller caller) => caller.AccessorId is not ("" or Caller.Unresolved);
 
     /// <summary>The time of other writes is mostly that of their body, or of the way to another datacenter.</summary>
     private static bool IsSmallLocalWrite(ApiRequest request) =>

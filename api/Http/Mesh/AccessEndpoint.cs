@@ -1,6 +1,5 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Access;
 using Praetor.Core.State;

@@ -3,7 +3,6 @@ using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
@@ -17,7 +16,6 @@ using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Mesh;

@@ -115,11 +115,6 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
     public override long PassBytes(StateRoot root) =>
         (long)_localInstances * (source.Near.Length > 0 || _query?.Service.Near.Length > 0 ? PlaceBytes + NearOrder.RowBytes : PlaceBytes);
 
-    /// <summary>Finds the instances of a query, here or in other datacenters.</summary>
-    public ValueTask<QueryResult> RunAsync(
-        StateRoot visible, PreparedQuery query, QueryFailover? failover, string token, CancellationToken cancellation) =>
-        FailOverAsync(QueryExecution.Run(visible, Wanted(query), source, limit, Random.Shared), query, failover, token, cancellation);
-
     private async ValueTask<QueryResult> FailOverAsync(
         QueryResult result, PreparedQuery query, QueryFailover? failover, string token, CancellationToken cancellation)
     {

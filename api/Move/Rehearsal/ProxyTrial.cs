@@ -1,6 +1,5 @@
 using Praetor.Api.Grpc.Patches;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
@@ -33,7 +32,7 @@ internal static class ProxyTrial
 
         if (answer.Status is not (200 or 403))
             return new(Route, proxy.Record.Id, Outcome.Failed, [$"the copy gives no plan: {answer.Text.Trim()}"]);
-        string[] problems = answer.As(static body => PlanReader.Read(body.Span)).Value is { } plan
+        string[] problems = answer.ValueOf(static body => PlanReader.Read(body.Span)) is { } plan
             ? [.. ProblemsOf(plan)]
             : [$"the token of its registration is refused: {answer.Text.Trim()}"];
         return new(Route, proxy.Record.Id, problems.Length > 0 ? Outcome.Different : Outcome.Equal, problems);

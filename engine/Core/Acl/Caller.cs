@@ -6,10 +6,13 @@ namespace Praetor.Core.Acl;
 public sealed record Caller(string AccessorId, Authorizer Authorizer)
 {
     /// <summary>The accessor id of a caller whose token no server could resolve, so that the down policy decides.</summary>
-    public const string UnresolvedAccessorId = "primary-dc-down";
+    public const string Unresolved = "primary-dc-down";
 
     /// <summary>The caller of all requests while access control is off.</summary>
     public static Caller Unrestricted { get; } = new("", Authorizer.Everything);
+
+    /// <summary>True for the text of a denial that only the down policy has caused.</summary>
+    public static bool IsOfDownPolicy(string denial) => denial.Contains(Unresolved, StringComparison.Ordinal);
 
     /// <summary>Refuses the request if a right is missing (acl 4).</summary>
     /// <param name="missing">The right; null if none is missing.</param>

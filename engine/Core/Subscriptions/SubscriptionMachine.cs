@@ -15,7 +15,8 @@ public enum SubscriptionSource
 
 /// <summary>
 /// Decides the state of one subscribed value, its source, and when the next attempt is due. The shell reports each event with the time
-/// of a steady clock, and runs the <see cref="Source"/>. Not thread-safe, but any thread may read <see cref="State"/>.
+/// of a steady clock, and runs the <see cref="Source"/>. A random number is at least 0 and less than 1. A watch is current if a leader
+/// stands behind it. Not thread-safe, but any thread may read <see cref="State"/>.
 /// </summary>
 /// <param name="policy">Timing, and what a refusal does.</param>
 /// <param name="areEqual">Tells whether a value is no change. The default is <see cref="object.Equals(object)"/>.</param>
@@ -41,12 +42,13 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
     /// <summary>The source that the shell must run, and the only one whose results count.</summary>
     public SubscriptionSource Source { get; private set; }
 
+    /// <summary>True from a refusal until the next value, even if the policy has kept a cached one.</summary>
+    public bool WasRefused { get; private set; }
+
     /// <summary>The shell begins to open a watch. Requests go on meanwhile.</summary>
     public void OnOpening() => _hasResponseWhileOpening = false;
 
     /// <summary>A watch has opened. The shell reads it only if it is the <see cref="Source"/> afterwards.</summary>
-    /// <param name="isCurrent">True if a leader stands behind it.</param>
-    /// <param name="now">The time.</param>
     public void OnOpened(bool isCurrent, TimeSpan now)
     {
         // Without a leader, a watch may be older than a response from another server.
@@ -71,24 +73,21 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
         _failedOpens++;
     }
 
-    /// <summary>Takes what the watch has now. Returns false if the shell must close it.</summary>
-    /// <param name="value">Null with a failure.</param>
-    /// <param name="failure">Why the state has no such value. Optional.</param>
-    /// <param name="index">The index of the value; 0 without one.</param>
-    /// <param name="isCurrent">True if a leader stands behind the watch.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Takes the value that the watch has now, or why it has none. Returns false if the shell must close it.</summary>
     public bool OnWatch(T? value, DatacenterFailure? failure, long index, bool isCurrent, TimeSpan now)
     {
         if (!isCurrent && !policy.UsesStaleWatch)
+        {
+            OnNoWatch();
             return false;
+        }
+
         _isFromResponse = false;
         Set(value, failure ?? (isCurrent ? null : DatacenterFailure.NoLeader), index, now);
         return true;
     }
 
     /// <summary>The watch is closed, or was not used. Returns the pause before the next one is opened.</summary>
-    /// <param name="now">The time.</param>
-    /// <param name="random">At least 0 and less than 1.</param>
     public TimeSpan OnClosed(TimeSpan now, double random)
     {
         if (Source == SubscriptionSource.Requests)
@@ -109,12 +108,7 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
         return policy.Wait > TimeSpan.Zero ? _requestIndex : 0;
     }
 
-    /// <summary>Takes the end of that request, unless a watch has opened since. Returns the pause before the next one.</summary>
-    /// <param name="value">Null with a failure.</param>
-    /// <param name="failure">Null with a value.</param>
-    /// <param name="index">The index of the response; 0 without one.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="random">At least 0 and less than 1.</param>
+    /// <summary>Takes the value or the failure of that request, unless a watch has opened since. Returns the pause.</summary>
     public TimeSpan OnResponse(T? value, DatacenterFailure? failure, long index, TimeSpan now, double random)
     {
         if (Source != SubscriptionSource.Requests)
@@ -138,23 +132,19 @@ public sealed class SubscriptionMachine<T>(SubscriptionPolicy policy, Func<T, T,
         return hasNotBlocked ? policy.Retry.After(1, random) : policy.RequestPause;
     }
 
-    /// <summary>Takes a value, a failure or both. The shell calls it only for a value that this process computes.</summary>
-    /// <param name="value">Null keeps the cached one.</param>
-    /// <param name="failure">Why the value is not current. Optional.</param>
-    /// <param name="index">The index of the value; 0 without one.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Takes a computed value, a failure or both. Without a value, the cached one stays unless it is refused.</summary>
     public void Set(T? value, DatacenterFailure? failure, long index, TimeSpan now)
     {
         SubscriptionState<T> before = _state;
+        bool isRefusal = failure is not null && policy.IsRefusal(failure);
+        WasRefused = isRefusal || (WasRefused && value is null);
         DatacenterFailure? refusal = value is null ? before.Refusal : null;
         index = value is not null && policy.TracksIndex ? index : before.Index;
         if (value is null || (before.Value is { } cached && (areEqual?.Invoke(cached, value) ?? cached.Equals(value))))
             value = before.Value;
         if (failure is null)
-        {
             _unconfirmedSince = null;
-        }
-        else if (policy.IsRefusal(failure) && (value is null || !policy.KeepsAfterRefusal))
+        if (isRefusal && (value is null || !policy.KeepsAfterRefusal))
         {
             value = null;
             refusal = failure;

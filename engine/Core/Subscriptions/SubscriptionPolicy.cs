@@ -15,12 +15,11 @@ public sealed record SubscriptionPolicy
     /// <summary>For what a running proxy cannot do without, such as certificates. A refusal must not take its listeners away.</summary>
     public static SubscriptionPolicy LastGood { get; } = new() { KeepsAfterRefusal = true };
 
-    /// <summary>For the config of a proxy, which may have a deny. A denial by a down policy only shows that servers are away.</summary>
+    /// <summary>For the config of a proxy, which may have a deny. Only its token or its registration can be refused.</summary>
     public static SubscriptionPolicy ProxyConfig { get; } = new()
     {
         WatchPause = TimeSpan.Zero,
-        IsRefusal = static failure => failure.Rejection == Rejection.NotFound || (failure is { Rejection: Rejection.Forbidden, IsOfToken: true }
-            && !failure.Text.Contains(Caller.UnresolvedAccessorId, StringComparison.Ordinal)),
+        IsRefusal = static failure => failure.Rejection == Rejection.NotFound || (IsDenial(failure) && failure.IsOfToken),
     };
 
     /// <summary>For a value that many consumers share. The refusal of one token says nothing about the others.</summary>
@@ -29,7 +28,8 @@ public sealed record SubscriptionPolicy
     /// <summary>For what gRPC programs call. An unknown token is no refusal: it ends their streams, and they keep what they have.</summary>
     public static SubscriptionPolicy GrpcPrograms { get; } = new()
     {
-        IsRefusal = static failure => failure is { IsFinal: true, Kind: not FailureKind.UnknownToken },
+        IsRefusal = static failure =>
+            failure is { IsFinal: true, Kind: not FailureKind.UnknownToken } && !Caller.IsOfDownPolicy(failure.Text),
     };
 
     /// <summary>For the agent's cache. It has thousands of entries, so it retries slowly.</summary>
@@ -83,11 +83,15 @@ public sealed record SubscriptionPolicy
 
     /// <summary>Tells a refusal from an outage.</summary>
     public Func<DatacenterFailure, bool> IsRefusal { get; private init; } =
-        static failure => failure.Rejection is Rejection.Forbidden or Rejection.NotFound;
+        static failure => failure.Rejection == Rejection.NotFound || IsDenial(failure);
 
     /// <summary>True if a refusal leaves a cached value as a stale one. Otherwise it drops that value.</summary>
     public bool KeepsAfterRefusal { get; private init; }
 
     /// <summary>Returns this policy for a request that cannot block, because its route or file has no index.</summary>
     public SubscriptionPolicy PolledEvery(TimeSpan interval) => this with { Wait = TimeSpan.Zero, RequestPause = interval };
+
+    /// <summary>A denial by a down policy only shows that the servers which know the token are away.</summary>
+    private static bool IsDenial(DatacenterFailure failure) =>
+        failure.Rejection == Rejection.Forbidden && !Caller.IsOfDownPolicy(failure.Text);
 }

@@ -11,7 +11,7 @@ public sealed class SubscriptionState<T> where T : class
     /// <summary>Why the last attempt failed; null if it did not. After a refusal, this may be a later outage.</summary>
     public DatacenterFailure? Failure { get; internal init; }
 
-    /// <summary>Why the value is refused; null in the other three states. Only a new value ends a refusal, and an outage does not.</summary>
+    /// <summary>Why the value is refused; null in the other three states. A new value ends a refusal, and an outage does not.</summary>
     public DatacenterFailure? Refusal { get; internal init; }
 
     /// <summary>When a stale value was last known to be current, on the machine's clock; null in the other three states.</summary>

@@ -39,9 +39,6 @@ public sealed record RemoteCallerOptions(bool AllowsByDefault, DownPolicy DownPo
 /// <param name="log">Log.</param>
 public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCallerOptions options, TimeProvider time, ILogger log) : ICallerResolver
 {
-    /// <summary>Accessor in denials while no server answers.</summary>
-    public const string Unresolved = Caller.UnresolvedAccessorId;
-
     /// <summary>Maximum number of cached tokens. The least recently used one makes room.</summary>
     public const int MaxTokens = 1024;
 
@@ -87,17 +84,14 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private MemoryAccount Account => field ??= new(Ledger, AccountKind.Tokens, Trim) { CeilingBytes = MaxBytes };
 
     /// <summary>The answer for a token that is not cached, while no server answers.</summary>
-    private Entry OfDownPolicy { get; } = new(new Caller(Unresolved, new Authorizer(
+    private Entry OfDownPolicy { get; } = new(new Caller(Caller.Unresolved, new Authorizer(
         [], options.DownPolicy == DownPolicy.Allow || (options.DownPolicy != DownPolicy.Deny && options.AllowsByDefault))));
 
     /// <summary>True for the same rights.</summary>
     public static bool AreSame(Caller one, Caller other) => ReferenceEquals(one.Authorizer, other.Authorizer);
 
     /// <summary>True for a caller who may read nothing only because no server answers. Its token may be valid.</summary>
-    public static bool IsDeniedForNow(Caller caller) => caller.AccessorId == Unresolved && !caller.Authorizer.NodeReadAll;
-
-    /// <summary>True for the text of a denial by the down policy, also from another process. No server has judged that token.</summary>
-    public static bool IsOfDownPolicy(string denial) => denial.Contains(Unresolved, StringComparison.Ordinal);
+    public static bool IsDeniedForNow(Caller caller) => caller.AccessorId == Caller.Unresolved && !caller.Authorizer.NodeReadAll;
 
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => ResolveAsync(secret, limit: null, cancellation);

@@ -24,7 +24,7 @@ public sealed class StandInCallers(
     /// <summary>A token that the state lacks may expire unnoticed, so its last answer counts no longer.</summary>
     private static readonly TimeSpan s_newTokenTime = TimeSpan.FromSeconds(30);
 
-    private static readonly Caller s_unresolved = new(RemoteCallers.Unresolved, Caller.None.Authorizer);
+    private static readonly Caller s_unresolved = new(Caller.Unresolved, Caller.None.Authorizer);
 
     private readonly ICallerResolver _others =
         new RemoteCallers(ask, new RemoteCallerOptions(allowsByDefault, DownPolicy.Deny, s_ttl), time, log).Within(s_patience);
@@ -56,7 +56,7 @@ public sealed class StandInCallers(
 
     /// <summary>False after silence. Also for a server without access control, which must not switch it off here.</summary>
     private static bool IsVerdict(Caller caller) =>
-        caller.AccessorId != RemoteCallers.Unresolved && !ReferenceEquals(caller, Caller.Unrestricted);
+        caller.AccessorId != Caller.Unresolved && !ReferenceEquals(caller, Caller.Unrestricted);
 
     private async ValueTask<Caller> CorrectAsync(string secret, CancellationToken cancellation)
     {

@@ -28,7 +28,7 @@ public sealed record CentralExposure(bool ExposesChecks, IReadOnlyList<int> Path
     public static async Task<CentralExposure?> ReadAsync(DatacenterCall send, string service, string token, CancellationToken cancellation)
     {
         async Task<ConfigEntry[]?> ReadAsync(Topic<ConfigEntry[]> topic) =>
-            (await send(topic.Request() with { Token = token }, cancellation).ConfigureAwait(false)).As(topic.FromBody!).Value;
+            (await send(topic.Request() with { Token = token }, cancellation).ConfigureAwait(false)).ValueOf(topic.FromBody!);
 
         Task<ConfigEntry[]?[]> both = Task.WhenAll(ReadAsync(ReceivedEntries.OfAllProxies), ReadAsync(TopicOf(service)));
         await ((Task)both).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -125,7 +125,7 @@ public sealed class LocalAgent : IAsyncDisposable
     }
 
     /// <summary>Lets central defaults decide which checks are exposed (mesh 6), until the result is disposed. Call it once.</summary>
-    public async Task<IAsyncDisposable> FollowCentralDefaultsAsync(SubscriptionHub hub, CancellationToken cancellation)
+    public async Task<IAsyncDisposable> UseCentralDefaultsAsync(SubscriptionHub hub, CancellationToken cancellation)
     {
         using (await BeginChangeAsync(cancellation).ConfigureAwait(false))
         {

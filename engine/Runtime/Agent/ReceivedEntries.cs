@@ -26,6 +26,7 @@ public sealed class ReceivedEntries(ConfigEntry[] entries) : IConfigEntries
             View = new(ViewKind.ConfigEntries, kind.Name),
             FromState = root => Find(root, kind, names),
             FromBody = ReadAll,
+            Lingers = true,
         };
     }
 

@@ -98,15 +98,14 @@ public class DatacenterAnswer(DatacenterFailure? failure, long index = 0, ReadOn
     /// <summary>The answer to a request that no server has answered.</summary>
     public static DatacenterAnswer Failed(string error) => new(new DatacenterFailure(error));
 
-    /// <summary>Returns it with its value. The body is read only if another process has answered.</summary>
-    public DatacenterAnswer<T> As<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => this as DatacenterAnswer<T> ?? new(this, read);
+    /// <summary>Returns its value, or null for a failure. The body is parsed only if it has come by HTTP.</summary>
+    public T? ValueOf<T>(Func<ReadOnlyMemory<byte>, T> parse) where T : class =>
+        Failure is null ? (this as DatacenterAnswer<T>)?.Value ?? parse(Body) : null;
 }
 
 /// <summary>An answer that is a value or a failure. Thread-safe.</summary>
 public sealed class DatacenterAnswer<T> : DatacenterAnswer where T : class
 {
-    private readonly Func<ReadOnlyMemory<byte>, T>? _read;
-
     /// <summary>A value that this process has made.</summary>
     public DatacenterAnswer(T value, long index = 0) : base(null, index) => Value = value;
 
@@ -115,10 +114,6 @@ public sealed class DatacenterAnswer<T> : DatacenterAnswer where T : class
     {
     }
 
-    /// <summary>An answer whose body is read at the first use of its value.</summary>
-    internal DatacenterAnswer(DatacenterAnswer given, Func<ReadOnlyMemory<byte>, T> read)
-        : base(given.Failure, given.Index, given.Body) => _read = read;
-
     /// <summary>Null for a failure.</summary>
-    public T? Value => field ??= Failure is null ? _read!(Body) : null;
+    public T? Value { get; }
 }

@@ -6,7 +6,6 @@ using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Subscriptions;
-using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Enrollment;
 
@@ -37,11 +36,11 @@ public interface IEnrolledAgent
 
 /// <summary>Has the certificate of a client agent renewed, and runs its <see cref="Reenrollment"/> (datacenters 7).</summary>
 /// <param name="agent">The agent.</param>
-/// <param name="ask">Asks the datacenter, with the current certificate.</param>
+/// <param name="hub">Reaches the datacenter, with the current certificate.</param>
 /// <param name="time">Clock.</param>
 /// <param name="seed">Seed of the random numbers that spread the requests of many agents.</param>
 /// <param name="log">Log.</param>
-public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeProvider time, int seed, ILogger log)
+public sealed class AgentRenewal(IEnrolledAgent agent, SubscriptionHub hub, TimeProvider time, int seed, ILogger log)
 {
     private static readonly DatacenterFailure s_leftToEnrollment = new("it has expired");
 
@@ -52,13 +51,9 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// <summary>Must get the end of each attempt to connect to a server.</summary>
     public OwnRefusals Refusals { get; } = new(time);
 
-    /// <summary>Null on an agent without views.</summary>
-    public ITopicSource? Topics { get; init; }
-
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var subscriptions = new SubscriptionHub(ask, time, Topics);
         var enrollment = new Reenrollment(agent, Refusals, time, new Random(seed + 2), log);
         var duties = new Duties(time);
         var renewal = new CertificateRenewal<AgentCertificate>(_times, time, duties.Stopping)
@@ -67,23 +62,21 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
             Use = agent.Use,
             Report = Log,
         };
-        await using (subscriptions.ConfigureAwait(false))
         await using (renewal.ConfigureAwait(false))
         await using (duties.ConfigureAwait(false))
         {
             renewal.Hold(agent.Certificate);
             renewal.Start();
-            _ = duties.Loop("agent certificate", end => WatchRootsAsync(subscriptions, renewal, enrollment, end), beginsHere: true);
+            _ = duties.Loop("agent certificate", stopping => WatchRootsAsync(renewal, enrollment, stopping), beginsHere: true);
             await enrollment.RunAsync(() => renewal.Hold(agent.Certificate), cancellation).ConfigureAwait(false);
         }
     }
 
-    private async Task WatchRootsAsync(
-        SubscriptionHub subscriptions, CertificateRenewal<AgentCertificate> renewal, Reenrollment enrollment, CancellationToken stopping)
+    private async Task WatchRootsAsync(CertificateRenewal<AgentCertificate> renewal, Reenrollment enrollment, CancellationToken stopping)
     {
         var changed = new ChangeSignal();
-        using Subscriber<TrustedRoots> subscriber =
-            subscriptions.Subscribe(TrustedRoots.Topic with { Policy = SubscriptionPolicy.Enrollment }, "", changed.Raise);
+        Topic<TrustedRoots> topic = TrustedRoots.Topic with { Policy = SubscriptionPolicy.Enrollment, Sharing = Sharing.None };
+        using Subscriber<TrustedRoots> subscriber = hub.Subscribe(topic, "", changed.Raise);
         var pace = new LoopPace(time, stopping);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
@@ -106,7 +99,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
             return new(s_leftToEnrollment);
         await _firstRoots.Task.WaitAsync(cancellation).ConfigureAwait(false);
         (string key, byte[] csr) = agent.Names.NewRequest(_roots!.TrustDomain);
-        DatacenterAnswer answer = await ask(new WantedCertificate(csr) { Token = agent.Token }, cancellation).ConfigureAwait(false);
+        DatacenterAnswer answer = await hub.Send(new WantedCertificate(csr) { Token = agent.Token }, cancellation).ConfigureAwait(false);
         if (answer.Failure is { } failure)
             return new(failure);
         using JsonDocument json = JsonDocument.Parse(answer.Body);

@@ -3,7 +3,6 @@ using Praetor.Core.Background;
 using Praetor.Core.Memory;
 using Praetor.Core.Subscriptions;
 using Praetor.Runtime.Datacenters;
-using Praetor.Runtime.Views;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Subscriptions;
@@ -18,11 +17,7 @@ public readonly record struct CachedRead<T>(DatacenterAnswer<T> Answer, bool IsC
 /// The agent's cache for its HTTP clients (http-core 3). The first read subscribes to a topic, and later reads get its value, even a stale
 /// one. An entry without a value is dropped, so the next read tries again. Thread-safe.
 /// </summary>
-/// <param name="send">Sends requests.</param>
-/// <param name="time">Clock.</param>
-/// <param name="log">Log.</param>
-/// <param name="watches">Null on an agent without views.</param>
-public sealed class ResponseCache(DatacenterCall send, TimeProvider time, ILogger log, ITopicSource? watches = null) : IAsyncDisposable
+public sealed class ResponseCache(SubscriptionHub hub, ILogger log) : IDisposable
 {
     /// <summary>Maximum number of entries. The least recently read one is evicted.</summary>
     public const int MaxEntries = 8192;
@@ -34,9 +29,9 @@ public sealed class ResponseCache(DatacenterCall send, TimeProvider time, ILogge
     public static readonly TimeSpan IdleTime = TimeSpan.FromHours(72);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Target, string Token), CacheEntry> _entries = [];
-    private readonly SubscriptionHub _hub = new(send, time, watches);
+    private readonly Dictionary<(string Target, string Token), Entry> _entries = [];
     private ITimer? _sweeps;
+    private volatile bool _isDisposed;
 
     /// <summary>Most memory for all entries with their targets and tokens. Those without readers are evicted.</summary>
     public long MaxBytes { get; init; } = 64 * 1024 * 1024;
@@ -67,78 +62,96 @@ public sealed class ResponseCache(DatacenterCall send, TimeProvider time, ILogge
     public async ValueTask<CachedRead<T>> ReadAsync<T>(
         Topic<T> topic, string token, long index, TimeSpan wait, CancellationToken cancellation) where T : class
     {
-        CacheEntry? entry;
-        bool isCached;
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_hub.Duties.Stopping.IsCancellationRequested, this);
-            if (!_entries.TryGetValue((topic.Key, token), out entry))
-                entry = Add(topic, token);
-            isCached = entry.HasValue;
-            entry.BeginRead();
-        }
-
+        Entry entry = BeginRead(topic, token, out bool isCached);
+        var subscriber = (Subscriber<T>)entry.Subscriber!;
+        TimeSpan begun = hub.Now;
         try
         {
-            DatacenterAnswer response = await entry.ReadAsync(index, wait, cancellation).ConfigureAwait(false);
-            return new(response.As(topic.FromBody!), isCached, entry.Age);
+            while (true)
+            {
+                Task change = entry.Changed.Next;
+                SubscriptionState<T> state = subscriber.Latest;
+                T? value = ValueOf(state);
+                TimeSpan left = value is null ? Timeout.InfiniteTimeSpan : wait - (hub.Now - begun);
+                if (_isDisposed || (value is null && !state.IsPending))
+                    return new(new(state.Failure ?? new("agent is shutting down")), isCached, TimeSpan.Zero);
+                if (value is not null && (index == 0 || state.Index > index || left <= TimeSpan.Zero))
+                    return new(new(value, state.Index), isCached, hub.Now - state.StaleSince ?? TimeSpan.Zero);
+                await change.WithinAsync(left, hub.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellation.ThrowIfCancellationRequested();
+            }
         }
         finally
         {
             lock (_gate)
             {
-                entry.EndRead();
-                Trim(Account.RoomBytes);
+                entry.Readers--;
+                entry.LastRead = hub.Now;
+                // The reader may have seen the state before the cache has. Its next read must not find a failure.
+                Update<T>(entry);
             }
         }
     }
 
     /// <summary>Ends all subscriptions, and gives waiting readers an error.</summary>
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         lock (_gate)
         {
-            foreach (CacheEntry entry in _entries.Values)
-                entry.Set(DatacenterAnswer.Failed("agent is shutting down"), staleSince: null);
-            return _hub.DisposeAsync();
+            _isDisposed = true;
+            _sweeps?.Dispose();
+            RemoveAll(static _ => true);
+        }
+    }
+
+    private static T? ValueOf<T>(SubscriptionState<T> state) where T : class =>
+        state.Match(unknown: null, current: static value => value, stale: static value => value, refused: null);
+
+    private Entry BeginRead<T>(Topic<T> topic, string token, out bool isCached) where T : class
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            Entry entry = _entries.GetValueOrDefault((topic.Key, token)) ?? Add(topic, token);
+            entry.Readers++;
+            isCached = entry.Bytes > 0;
+            return entry;
         }
     }
 
     /// <summary>Requires the lock, which also keeps the first change waiting until the entry is whole.</summary>
-    private CacheEntry Add<T>(Topic<T> topic, string token) where T : class
+    private Entry Add<T>(Topic<T> topic, string token) where T : class
     {
         if (_entries.Count >= MaxEntries && !TryEvict())
             throw new TooManyWaitersException();
-        var entry = new CacheEntry((topic.Key, token), time);
-        Topic<T> cached = topic with { Policy = SubscriptionPolicy.Cache, Sharing = Sharing.None, Lingers = false };
-        entry.Subscriber = _hub.Subscribe(cached, token, () => OnChange<T>(entry));
-        _sweeps ??= _hub.Duties.Timer("agent cache", DropIdle).Every(MaxWait);
+        var entry = new Entry((topic.Key, token));
+        Topic<T> cached = topic with { Policy = SubscriptionPolicy.Cache, Sharing = Sharing.None };
+        entry.Subscriber = hub.Subscribe(cached, token, () => Update<T>(entry));
+        _sweeps ??= hub.Duties.Timer("agent cache", () => RemoveAll(each => each.Readers == 0 && hub.Now - each.LastRead >= IdleTime))
+            .Every(MaxWait);
         return _entries[entry.Key] = entry;
     }
 
-    private void OnChange<T>(CacheEntry entry) where T : class
+    /// <summary>Counts the memory of a new state and wakes its readers, or drops an entry that has no value.</summary>
+    private void Update<T>(Entry entry) where T : class
     {
         lock (_gate)
         {
-            if (_entries.GetValueOrDefault(entry.Key) != entry || _hub.Duties.Stopping.IsCancellationRequested)
-                return;
-            var subscriber = (Subscriber<T>)entry.Subscriber!;
-            bool wasStale = subscriber.Taken.StaleSince is not null;
-            SubscriptionState<T> state = subscriber.Take();
-            if (state.Match(unknown: null, current: static value => value, stale: static value => value, refused: null) is not { } value)
+            if (entry.Subscriber is Subscriber<T> { HasChanged: true } subscriber && _entries.GetValueOrDefault(entry.Key) == entry)
             {
-                Remove(entry);
-                entry.Set(new DatacenterAnswer<T>(state.Failure!), staleSince: null);
-                return;
+                bool wasStale = subscriber.Taken.StaleSince is not null;
+                SubscriptionState<T> state = subscriber.Take();
+                if (state.StaleSince is not null && !wasStale)
+                    DatacenterLog.NotRefreshed(log, entry.Key.Target, state.Failure!.Status, state.Failure.Text);
+                // The request under way has a copy of target and token.
+                long bytes = (2L * sizeof(char) * (entry.Key.Target.Length + entry.Key.Token.Length)) + subscriber.Bytes;
+                Account.Add(bytes - entry.Bytes);
+                entry.Bytes = bytes;
+                entry.Changed.Raise();
+                if (ValueOf(state) is null)
+                    Remove(entry);
             }
 
-            if (state.Failure is { } failure && !wasStale)
-                DatacenterLog.NotRefreshed(log, entry.Key.Target, failure.Status, failure.Text);
-            // The request under way has a copy of target and token.
-            long bytes = (2L * sizeof(char) * (entry.Key.Target.Length + entry.Key.Token.Length)) + subscriber.Bytes;
-            Account.Add(bytes - entry.Bytes);
-            entry.Bytes = bytes;
-            entry.Set(new DatacenterAnswer<T>(value, state.Index), state.StaleSince);
             Trim(Account.RoomBytes);
         }
     }
@@ -146,7 +159,7 @@ public sealed class ResponseCache(DatacenterCall send, TimeProvider time, ILogge
     /// <summary>Drops the least recently read entry. False if all have readers.</summary>
     private bool TryEvict()
     {
-        if (_entries.Values.Where(static entry => !entry.IsRead).MinBy(static entry => entry.LastRead) is not { } oldest)
+        if (_entries.Values.Where(static entry => entry.Readers == 0).MinBy(static entry => entry.LastRead) is not { } oldest)
             return false;
         Remove(oldest);
         return true;
@@ -162,22 +175,28 @@ public sealed class ResponseCache(DatacenterCall send, TimeProvider time, ILogge
         }
     }
 
-    private void DropIdle()
+    private void RemoveAll(Func<Entry, bool> isRemoved)
     {
         lock (_gate)
-        {
-            foreach (CacheEntry entry in _entries.Values)
-            {
-                if (!entry.IsRead && time.GetElapsedTime(entry.LastRead) >= IdleTime)
-                    Remove(entry);
-            }
-        }
+            _entries.Values.Where(isRemoved).ToList().ForEach(Remove);
     }
 
-    private void Remove(CacheEntry entry)
+    private void Remove(Entry entry)
     {
         _entries.Remove(entry.Key);
         entry.Subscriber!.Dispose();
+        entry.Changed.Raise();
         Account.Add(-entry.Bytes);
+    }
+
+    /// <summary>The lock of the cache guards it.</summary>
+    private sealed class Entry((string Target, string Token) key)
+    {
+        public (string Target, string Token) Key => key;
+        public ChangeSignal Changed { get; } = new();
+        public IDisposable? Subscriber { get; set; }
+        public long Bytes { get; set; }
+        public int Readers { get; set; }
+        public TimeSpan LastRead { get; set; }
     }
 }

@@ -32,8 +32,6 @@ public sealed partial class Subscription<T>
                 {
                     if (_machine.Source != SubscriptionSource.Requests)
                         await StopRequestsAsync().ConfigureAwait(false);
-                    else if (requests is null)
-                        _ = (requests = new Duties(_hub.Time)).Loop(TaskName, RequestAsync);
                     // The loop is here, and not in a method, because a server has thousands of these waits.
                     while (_machine.Source == SubscriptionSource.Watch && Read(watch!))
                     {
@@ -43,9 +41,11 @@ public sealed partial class Subscription<T>
                     }
                 }
 
+                if (_machine.Source == SubscriptionSource.Requests && requests is null)
+                    _ = (requests = new Duties(_hub.Time)).Loop(TaskName, RequestAsync);
                 TimeSpan pause;
                 lock (_machine)
-                    pause = _machine.OnClosed(Now, Random.Shared.NextDouble());
+                    pause = _machine.OnClosed(_hub.Now, _hub.NextRandom());
                 await _hub.Time.Delay(pause, ended).ConfigureAwait(false);
             }
         }
@@ -74,7 +74,7 @@ public sealed partial class Subscription<T>
         lock (_machine)
         {
             if (watch is not null && _topic.Accepts?.Invoke(watch.Caller.Authorizer) != false)
-                _machine.OnOpened(watch.IsCurrent, Now);
+                _machine.OnOpened(watch.IsCurrent, _hub.Now);
             else
                 _machine.OnNoWatch();
         }
@@ -92,14 +92,14 @@ public sealed partial class Subscription<T>
             read = _topic.FromState!(root);
         else
             return false;
+        Bytes = read.Value is null ? Bytes : read.Bytes;
         SubscriptionState<T> before = State;
         lock (_machine)
         {
-            if (!_machine.OnWatch(read.Value, read.Failure, read.Index, watch.IsCurrent, Now))
+            if (!_machine.OnWatch(read.Value, read.Failure, read.Index, watch.IsCurrent, _hub.Now))
                 return false;
         }
 
-        Bytes = read.Value is null ? Bytes : read.Bytes;
         NotifyAfter(before);
         return true;
     }
@@ -133,7 +133,7 @@ public sealed partial class Subscription<T>
                 response = await FetchAsync(stopping).ConfigureAwait(false);
                 byte[]? hash = response.Failure is null && !response.Body.IsEmpty ? SHA256.HashData(response.Body.Span) : null;
                 if (hash is null || !hash.AsSpan().SequenceEqual(lastHash))
-                    lastValue = response.As(_topic.FromBody).Value;
+                    lastValue = response.ValueOf(_topic.FromBody);
                 lastHash = hash;
             }
             catch (Exception failure) when (!stopping.IsCancellationRequested)
@@ -144,30 +144,25 @@ public sealed partial class Subscription<T>
             }
 
             stopping.ThrowIfCancellationRequested();
-            return Take(response, lastValue);
+            Bytes = lastValue is null ? Bytes : response.Bytes;
+            SubscriptionState<T> before = State;
+            TimeSpan pause;
+            lock (_machine)
+                pause = _machine.OnResponse(lastValue, response.Failure, response.Index, _hub.Now, _hub.NextRandom());
+            NotifyAfter(before);
+            return pause;
         }
     }
 
-    /// <summary>A retry does not block, but gets as much time. Otherwise a slow link that has lost a response could never bring it.</summary>
+    /// <summary>A retry does not block, but gets as much time. Otherwise a slow link could never bring a lost response.</summary>
     private ValueTask<DatacenterAnswer> FetchAsync(CancellationToken stopping)
     {
         long index;
         lock (_machine)
-            index = _machine.OnRequest(Now);
+            index = _machine.OnRequest(_hub.Now);
         TimeSpan wait = _topic.Policy.Wait;
         ValueTask<DatacenterAnswer> BlockAsync(DatacenterRequest request, CancellationToken cancellation) =>
             (request.After(index, wait) with { Token = NextToken() }).SendAsync(_hub.Send, _hub.Time, cancellation, wait);
         return _topic.Fetch?.Invoke(BlockAsync, stopping) ?? BlockAsync(_topic.Request(), stopping);
-    }
-
-    private TimeSpan Take(DatacenterAnswer response, T? value)
-    {
-        SubscriptionState<T> before = State;
-        TimeSpan pause;
-        lock (_machine)
-            pause = _machine.OnResponse(value, response.Failure, response.Index, Now, Random.Shared.NextDouble());
-        Bytes = value is null ? Bytes : response.Bytes;
-        NotifyAfter(before);
-        return pause;
     }
 }

@@ -16,13 +16,13 @@ public sealed partial class Subscription<T> where T : class
     private readonly Topic<T> _topic;
     private readonly object? _key;
 
-    /// <summary>Also the lock for itself, because requests go on while a watch is opened.</summary>
+    /// <summary>Lock it for each event: a response can arrive while a watch is being opened.</summary>
     private readonly SubscriptionMachine<T> _machine;
     private readonly CancellationTokenSource _ended = new();
     private readonly LinkedList<Subscriber<T>> _subscribers = new();
 
     /// <summary>The subscribers' callbacks, which are called without a lock. Null after the subscribers have changed.</summary>
-    private volatile Action[]? _callbacks;
+    private Action[]? _callbacks;
     private DutyTimer? _linger;
     private string _lastToken = "";
 
@@ -40,17 +40,14 @@ public sealed partial class Subscription<T> where T : class
 
     internal int Bytes { get; private set; }
 
-    /// <summary>True if the last attempt was refused, even if a cached value was kept.</summary>
-    internal bool WasRefused => State.Failure is { } failure && _topic.Policy.IsRefusal(failure);
-
-    private TimeSpan Now => _hub.Time.GetElapsedTime(0);
+    internal bool WasRefused => _machine.WasRefused;
 
     /// <summary>Publishes a computed value, or a failure. With both, the value is stale. Without a value, the cached one stays.</summary>
     public void Publish(T? value, DatacenterFailure? failure = null)
     {
         SubscriptionState<T> before = State;
         lock (_machine)
-            _machine.Set(value, failure, index: 0, Now);
+            _machine.Set(value, failure, index: 0, _hub.Now);
         NotifyAfter(before);
     }
 
@@ -76,7 +73,7 @@ public sealed partial class Subscription<T> where T : class
                 return;
             _subscribers.Remove(subscriber.Node);
             _callbacks = null;
-            if (!_topic.Lingers)
+            if (!_topic.Lingers || _key is null)
                 EndIfUnused();
             else if (_subscribers.Count == 0)
                 (_linger ??= _hub.Duties.Timer(TaskName, EndIfUnused)).After(SubscriptionHub.Linger);
@@ -109,12 +106,10 @@ public sealed partial class Subscription<T> where T : class
     {
         if (State == before && before.Failure is null)
             return;
-        if (_callbacks is not { } callbacks)
-        {
-            lock (_hub.Gate)
-                _callbacks = callbacks = [.. _subscribers.Select(static subscriber => subscriber.Changed)];
-        }
-
+        Action[] callbacks;
+        // A subscriber that joins under this lock either has the new state, or is called.
+        lock (_hub.Gate)
+            callbacks = _callbacks ??= [.. _subscribers.Select(static subscriber => subscriber.Changed)];
         foreach (Action changed in callbacks)
             changed();
     }

@@ -6,15 +6,17 @@ using Praetor.Runtime.Views;
 namespace Praetor.Runtime.Subscriptions;
 
 /// <summary>Runs the subscriptions of an agent or a standalone proxy, and shares equal ones. Thread-safe.</summary>
-/// <param name="send">Sends requests to the HTTP API.</param>
-/// <param name="time">Clock.</param>
-/// <param name="watches">Opens watches. Null outside an agent, and in one without views.</param>
-public sealed class SubscriptionHub(DatacenterCall send, TimeProvider time, ITopicSource? watches = null) : IAsyncDisposable
+/// <remarks>The random numbers must be thread-safe. They spread the retries of many agents.</remarks>
+public sealed class SubscriptionHub(DatacenterCall send, TimeProvider time, ITopicSource? watches = null, Random? random = null)
+    : IAsyncDisposable
 {
     /// <summary>How long a subscription may outlast its last subscriber, so that a proxy that reconnects needs no new leaf.</summary>
     public static readonly TimeSpan Linger = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<object, object> _shared = [];
+
+    /// <summary>Sends requests to the HTTP API, without a limit of time.</summary>
+    public DatacenterCall Send => send;
 
     /// <summary>Opens watches. Null outside an agent, and in one without views.</summary>
     public ITopicSource? Watches => watches;
@@ -27,7 +29,7 @@ public sealed class SubscriptionHub(DatacenterCall send, TimeProvider time, ITop
 
     internal Duties Duties { get; } = new(time);
 
-    internal DatacenterCall Send => send;
+    internal TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>Subscribes to a topic until the result is disposed. A shared subscription may already have a value.</summary>
     /// <param name="topic">The topic.</param>
@@ -64,6 +66,8 @@ public sealed class SubscriptionHub(DatacenterCall send, TimeProvider time, ITop
 
     /// <summary>Ends all subscriptions.</summary>
     public ValueTask DisposeAsync() => Duties.DisposeAsync();
+
+    internal double NextRandom() => random?.NextDouble() ?? 0.5;
 
     /// <summary>Stops sharing a subscription that has ended. Requires the lock.</summary>
     internal void Forget(object key, object subscription)

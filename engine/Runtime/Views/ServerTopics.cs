@@ -1,6 +1,5 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Background;
-using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.Views;

@@ -1,5 +1,4 @@
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Grpc.Xds;

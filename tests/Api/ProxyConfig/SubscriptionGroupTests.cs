@@ -24,7 +24,7 @@ public sealed class SubscriptionGroupTests : IAsyncDisposable
 
         _time.Advance(SubscriptionGroup.Patience);
 
-        Assert.Equal((true, false), (isWoken, inputs.IsWaiting));
+        Assert.Equal((true, false), (isWoken, Waits(inputs, "a")));
     }
 
     [Fact]

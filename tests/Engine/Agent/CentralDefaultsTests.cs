@@ -317,6 +317,8 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         await agent.UntilAsync(() => _defaults.Waiting == 2);
 
         await agent.Agent.DeregisterCheckAsync("zinc", CancellationToken.None);
+        await agent.UntilAsync(() => agent.Time.TimesLeft.Count(static left => left == SubscriptionHub.Linger) == 2);
+        agent.Time.Advance(SubscriptionHub.Linger);
 
         await agent.UntilAsync(() => _defaults.Waiting == 0);
     }
@@ -368,7 +370,7 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         _running.Push(agent);
         var hub = new SubscriptionHub(_defaults.SendAsync, agent.Time);
         _running.Push(hub);
-        _running.Push(await agent.Agent.FollowCentralDefaultsAsync(hub, CancellationToken.None));
+        _running.Push(await agent.Agent.UseCentralDefaultsAsync(hub, CancellationToken.None));
         return agent;
     }
 

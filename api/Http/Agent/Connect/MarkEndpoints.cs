@@ -45,7 +45,7 @@ internal sealed class MarkEndpoints(AccessJudge judge, RefusedAskers askers, Loc
         Topic<ProxyAccess> topic = ProxyTopics.Access(subject);
         DatacenterAnswer answer =
             await judge.Subscriptions.SendAsync(topic.Request(), request.Token, request.Aborted).ConfigureAwait(false);
-        if (answer.As(topic.FromBody!).Value is not { } access)
+        if (answer.ValueOf(topic.FromBody!) is not { } access)
         {
             await request.RespondErrorAsync(answer.Status, answer.Text).ConfigureAwait(false);
             return;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Agent;

@@ -5,7 +5,6 @@ using Praetor.Core.Acl;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 
 namespace Praetor.Runtime.Agent.Checks;
@@ -115,7 +114,7 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         try
         {
             Caller caller = await callers.ResolveAsync(Token, _duties.Stopping).ConfigureAwait(false);
-            bool isUnresolved = caller is { AccessorId: RemoteCallers.Unresolved, Authorizer.ServiceReadAll: false };
+            bool isUnresolved = caller is { AccessorId: Caller.Unresolved, Authorizer.ServiceReadAll: false };
             return (isUnresolved ? null : caller.Authorizer, false);
         }
         catch (UnknownTokenException)

@@ -37,7 +37,7 @@ public sealed class LeafRequests(DatacenterCall ask)
             CertificateRequest csr = CertificateForm.RequestFor(key, identity, hosts);
             var request = new WantedCertificate(csr.CreateSigningRequest()) { Token = token };
             DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
-            return answer.As(body => Read(body, identity)).Value is { } issued
+            return answer.ValueOf(body => Read(body, identity)) is { } issued
                 ? new(LeafOf(issued, key, previousIndex))
                 : new(answer.Failure!);
         }

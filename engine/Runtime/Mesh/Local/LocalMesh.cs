@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Mesh.Intentions;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Subscriptions;
-using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Mesh.Local;
 
@@ -10,18 +8,15 @@ namespace Praetor.Runtime.Mesh.Local;
 public sealed class LocalMesh : IAsyncDisposable
 {
     /// <summary>Creates the parts. They do nothing before they are used.</summary>
-    /// <param name="ask">Asks the datacenter.</param>
+    /// <param name="hub">That of the agent.</param>
     /// <param name="datacenter">Name of the datacenter.</param>
     /// <param name="withoutIntention">The decision about connections without a matching intention.</param>
-    /// <param name="time">Clock.</param>
     /// <param name="seed">Seed of the random numbers that spread requests of many agents.</param>
     /// <param name="log">Log.</param>
-    /// <param name="topics">Null on an agent without views.</param>
-    public LocalMesh(DatacenterCall ask, string datacenter, IntentionDecision withoutIntention, TimeProvider time, int seed, ILogger log,
-        ITopicSource? topics = null)
+    public LocalMesh(SubscriptionHub hub, string datacenter, IntentionDecision withoutIntention, int seed, ILogger log)
     {
-        Answers = new ResponseCache(ask, time, log, topics);
-        Leaves = new LeafCertificates(ask, Answers, datacenter, time, new Random(seed), log);
+        Answers = new ResponseCache(hub, log);
+        Leaves = new LeafCertificates(hub.Send, Answers, datacenter, hub.Time, new Random(seed), log);
         Decisions = new ConnectionDecisions(Answers, withoutIntention);
     }
 
@@ -38,6 +33,6 @@ public sealed class LocalMesh : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Leaves.DisposeAsync().ConfigureAwait(false);
-        await Answers.DisposeAsync().ConfigureAwait(false);
+        Answers.Dispose();
     }
 }

@@ -3,7 +3,6 @@ using Praetor.Core;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.Subscriptions;
 using Praetor.Core.Views;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Subscriptions;
 
 namespace Praetor.Runtime.Mesh.Local;
@@ -20,7 +19,7 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IRead
     /// <summary>Why there is no list yet.</summary>
     public const string NotReady = "CA has not finished initializing";
 
-    /// <summary>The list is public. A subscription outlasts its last proxy, so that one which reconnects in an outage still gets it.</summary>
+    /// <summary>The list is public. A subscription outlasts its last proxy, so that one which returns in an outage gets it.</summary>
     public static readonly Topic<TrustedRoots> Topic = new(Path, SubscriptionPolicy.LastGood)
     {
         View = new(ViewKind.Roots, ""),

@@ -1,5 +1,4 @@
 using Praetor.Api.Grpc.Ads;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Acl;
@@ -12,7 +11,7 @@ namespace Praetor.Tests.Grpc.Ads;
 public sealed class KeptEnvoysTests
 {
     private static readonly PlanRequest s_proxy = new("n", "web", "dc1", false);
-    private static readonly Caller s_unresolved = new(RemoteCallers.Unresolved, new Authorizer([], true));
+    private static readonly Caller s_unresolved = new(Caller.Unresolved, new Authorizer([], true));
 
     private readonly ManualTime _time = new();
     private readonly ServedTokens _tokens = new("web", "reader", "stream", Caller.Unrestricted.Authorizer);
@@ -82,6 +81,6 @@ public sealed class KeptEnvoysTests
     {
         public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(secret != token ? Caller.Unrestricted
             : fate == "deleted" ? throw new UnknownTokenException()
-            : new Caller(fate == "denied" ? "accessor" : RemoteCallers.Unresolved, new Authorizer([], false)));
+            : new Caller(fate == "denied" ? "accessor" : Caller.Unresolved, new Authorizer([], false)));
     }
 }

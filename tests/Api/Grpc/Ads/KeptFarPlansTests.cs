@@ -1,9 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Grpc.Ads;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
@@ -16,7 +14,7 @@ public sealed class KeptFarPlansTests : IDisposable
     private const string Reader = "reader-secret", Stream = "stream-secret";
 
     private static readonly PlanRequest s_proxy = new("n", "web", "dc1", false);
-    private static readonly Caller s_unresolved = new(RemoteCallers.Unresolved, new Authorizer([], true));
+    private static readonly Caller s_unresolved = new(Caller.Unresolved, new Authorizer([], true));
 
     private readonly ManualTime _time = new();
     private readonly TemporaryDirectory _data = new();

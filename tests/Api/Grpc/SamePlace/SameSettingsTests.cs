@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Grpc.Xds;

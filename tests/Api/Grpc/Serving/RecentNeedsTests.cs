@@ -1,6 +1,7 @@
 using System.Text;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Subscriptions;
 using Praetor.Tests.Mesh.Plans;
 using Praetor.Tests.Support;
 
@@ -20,7 +21,8 @@ public sealed class RecentNeedsTests
         mesh.RegisterSidecar("web", 21000);
         var plan = new DatacenterAnswer(200, 1, Encoding.UTF8.GetBytes(MeshState.Json(mesh.Plan("web-21000"))));
         int reads = 0;
-        var needs = new RecentNeeds(AskAsync, [], new ManualTime());
+        await using var hub = new SubscriptionHub(AskAsync, new ManualTime());
+        var needs = new RecentNeeds(hub, []);
 
         for (int i = 0; i < 2; i++)
             Assert.Null(await needs.RefusalAsync(new string('i', id), new string('n', node), new string('t', token), static _ => true));

@@ -1,5 +1,4 @@
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.State.Catalog;
 using static Praetor.Tests.Grpc.Xds.Scene;
 

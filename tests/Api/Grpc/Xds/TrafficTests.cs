@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Xds;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Tests.Grpc.Xds;

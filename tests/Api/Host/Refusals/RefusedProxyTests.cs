@@ -4,7 +4,6 @@ using System.Text.Json;
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core.Mesh.Supply;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Tests.Host.Gateways;

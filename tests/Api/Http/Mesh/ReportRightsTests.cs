@@ -1,7 +1,6 @@
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
-using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Acl;
 using Praetor.Tests.State;
 using static Praetor.Tests.Http.Mesh.ReportedMesh;

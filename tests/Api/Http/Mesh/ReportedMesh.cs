@@ -14,7 +14,6 @@ using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
-using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Mesh.Plans;
 using Praetor.Tests.State;
 

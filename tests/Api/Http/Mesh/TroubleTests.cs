@@ -3,10 +3,8 @@ using System.Text.Json;
 using Praetor.Api.Cli.Commands.Connect;
 using Praetor.Api.Cli.Commands.Connect.Probe;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Grpc.Ads;
-using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
 using Praetor.Tests.Support;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 

@@ -166,7 +166,7 @@ public class RemoteCallersTests
 
         _answer = null;
 
-        Assert.Equal(RemoteCallers.Unresolved, (await ResolveAsync(callers)).AccessorId);
+        Assert.Equal(Caller.Unresolved, (await ResolveAsync(callers)).AccessorId);
     }
 
     [Fact]
@@ -298,7 +298,7 @@ public class RemoteCallersTests
         _time.Advance(TimeSpan.FromSeconds(1));
 
         await AgentHarness.UntilAsync(() => resolved.IsCompleted, "the token was not resolved");
-        Assert.Equal(RemoteCallers.Unresolved, (await resolved).AccessorId);
+        Assert.Equal(Caller.Unresolved, (await resolved).AccessorId);
     }
 
     [Theory]

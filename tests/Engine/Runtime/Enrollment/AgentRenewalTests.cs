@@ -17,7 +17,8 @@ public sealed class AgentRenewalTests
     {
         var datacenter = new AskedDatacenter();
         using var stop = new CancellationTokenSource();
-        var renewal = new AgentRenewal(new EnrolledAgent(_time.GetUtcNow()), datacenter.AskAsync, _time, 1, NullLogger.Instance);
+        var renewal =
+            new AgentRenewal(new EnrolledAgent(_time.GetUtcNow()), new(datacenter.AskAsync, _time), _time, 1, NullLogger.Instance);
         Task running = renewal.RunAsync(stop.Token);
 
         (await datacenter.NextAsync()).Fail("No known Consul servers");
@@ -37,7 +38,7 @@ public sealed class AgentRenewalTests
         var log = new RecordedLog();
         using var stop = new CancellationTokenSource();
         var agent = new EnrolledAgent(_time.GetUtcNow().AddHours(-70));
-        Task running = new AgentRenewal(agent, datacenter.AskAsync, _time, 1, log).RunAsync(stop.Token);
+        Task running = new AgentRenewal(agent, new(datacenter.AskAsync, _time), _time, 1, log).RunAsync(stop.Token);
 
         _time.Advance(RenewalTimes.Window);
 

@@ -27,11 +27,20 @@ public sealed class CachedTopicTests : IAsyncDisposable
     private readonly ManualTime _time = new();
     private readonly AskedDatacenter _datacenter = new();
     private readonly Topic _topic = new();
+    private readonly SubscriptionHub _hub;
     private readonly ResponseCache _answers;
 
-    public CachedTopicTests() => _answers = new(_datacenter.AskAsync, _time, NullLogger.Instance, _topic);
+    public CachedTopicTests()
+    {
+        _hub = new(_datacenter.AskAsync, _time, _topic);
+        _answers = new(_hub, NullLogger.Instance);
+    }
 
-    public ValueTask DisposeAsync() => _answers.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _answers.Dispose();
+        return _hub.DisposeAsync();
+    }
 
     [Fact]
     public async Task Changes_reach_readers_without_a_query()

@@ -15,11 +15,20 @@ public sealed class ResponseCacheTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();
     private readonly AskedDatacenter _datacenter = new();
+    private readonly SubscriptionHub _hub;
     private readonly ResponseCache _answers;
 
-    public ResponseCacheTests() => _answers = new ResponseCache(_datacenter.AskAsync, _time, NullLogger.Instance);
+    public ResponseCacheTests()
+    {
+        _hub = new(_datacenter.AskAsync, _time);
+        _answers = new(_hub, NullLogger.Instance);
+    }
 
-    public ValueTask DisposeAsync() => _answers.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _answers.Dispose();
+        return _hub.DisposeAsync();
+    }
 
     [Fact]
     public async Task The_first_read_asks_and_later_ones_are_answered_from_the_cache()
@@ -141,7 +150,8 @@ public sealed class ResponseCacheTests : IAsyncDisposable
             return new DatacenterAnswer(200, 1, new byte[bodyBytes]);
         }
 
-        await using var answers = new ResponseCache(AskAsync, _time, NullLogger.Instance) { MaxBytes = 1_000_000 };
+        await using var hub = new SubscriptionHub(AskAsync, _time);
+        using var answers = new ResponseCache(hub, NullLogger.Instance) { MaxBytes = 1_000_000 };
         for (int i = 0; i < 10; i++)
             await answers.ReadAsync(Question($"/v1/{i}"), new string('t', tokenLength), 0, default, TestContext.Current.CancellationToken);
 
@@ -152,12 +162,12 @@ public sealed class ResponseCacheTests : IAsyncDisposable
     public async Task A_full_heap_leaves_the_answers_their_least_room()
     {
         var ledger = new MemoryLedger(new HostShape(64 << 20));
-        await using var answers = new ResponseCache(async (request, stopping) =>
+        await using var hub = new SubscriptionHub(async (request, stopping) =>
         {
             await Task.Delay(request.Wait, _time, stopping);
             return new DatacenterAnswer(200, 1, new byte[300_000]);
-        }, _time, NullLogger.Instance)
-        { Ledger = ledger };
+        }, _time);
+        using var answers = new ResponseCache(hub, NullLogger.Instance) { Ledger = ledger };
         for (int i = 0; i < 10; i++)
             await answers.ReadAsync(Question($"/v1/{i}"), "", 0, default, TestContext.Current.CancellationToken);
 
@@ -171,13 +181,14 @@ public sealed class ResponseCacheTests : IAsyncDisposable
     public async Task The_least_recently_read_answer_makes_room_for_a_new_one()
     {
         int asked = 0;
-        await using var answers = new ResponseCache(async (request, cancellation) =>
+        await using var hub = new SubscriptionHub(async (request, cancellation) =>
         {
             if (request.Wait > TimeSpan.Zero)
                 await Task.Delay(Timeout.Infinite, cancellation);
             Interlocked.Increment(ref asked);
             return new DatacenterAnswer(200, 1, default);
-        }, _time, NullLogger.Instance);
+        }, _time);
+        using var answers = new ResponseCache(hub, NullLogger.Instance);
         for (int number = 0; number <= ResponseCache.MaxEntries; number++)
         {
             await answers.ReadAsync(Question($"/v1/{number}"), "", 0, default, default);

@@ -181,7 +181,7 @@ internal sealed class RefusalScenario(int seed, SupplySabotage sabotage)
             return (Planned, null, _step + 1);
         if (_hasServers)
             return (null, new("ACL not found", Rejection.Forbidden, FailureKind.UnknownToken), 0);
-        string accessor = sabotage == SupplySabotage.DownPolicyAsRefusal ? "another" : Caller.UnresolvedAccessorId;
+        string accessor = sabotage == SupplySabotage.DownPolicyAsRefusal ? "another" : Caller.Unresolved;
         var denial = new DatacenterFailure($"Permission denied: {accessor}", Rejection.Forbidden, FailureKind.Denied);
         return (null, _random.Next(2) == 0 ? DatacenterFailure.NoLeader : denial, 0);
     }

@@ -16,7 +16,7 @@ internal sealed class FollowingAgent
     private readonly ViewInvariants _invariants;
     private readonly List<Action<byte[]?>> _calls = [];
     private readonly bool _polls;
-    private readonly SubscribedIntentions? _intentions;
+    private readonly SubscribedIntentions _intentions;
     private LeaderSearch _search = new();
     private int _server;
     private long _retryAtMs;
@@ -27,8 +27,7 @@ internal sealed class FollowingAgent
         _follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => (ulong)world.Random.NextInt64());
         _invariants = new ViewInvariants(world, _follower, maxBytes);
         _polls = world.Random.Next(4) == 0;
-        // Its barriers fetch changes that would be pushed, and then no agent would run out of credit.
-        _intentions = world.WritesMuch ? null : new SubscribedIntentions(world, this);
+        _intentions = new SubscribedIntentions(world, this);
         Search(_search);
     }
 
@@ -77,7 +76,7 @@ internal sealed class FollowingAgent
 
     public void Stop()
     {
-        _intentions?.Stop();
+        _intentions.Stop();
         Run(() => _follower.EndAll(ViewEnd.Idle));
     }
 

@@ -51,7 +51,7 @@ internal sealed class ViewScenario
 
     public bool HasFaults => NowMs < FaultsMs;
 
-    public bool WritesMuch => _seed % 8 == 0;
+    private bool WritesMuch => _seed % 8 == 0;
 
     public void After(long delayMs, Action action) => _events.Enqueue(action, (NowMs + delayMs, _scheduled++));
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Grpc.Bootstrap;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Background;
 using Praetor.Core.Codec;

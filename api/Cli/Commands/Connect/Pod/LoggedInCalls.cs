@@ -2,7 +2,6 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Datacenters;

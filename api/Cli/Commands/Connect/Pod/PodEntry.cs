@@ -2,8 +2,6 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Integrations.Kubernetes;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Cli.Commands.Connect.Proxy;
 using Praetor.Api.Client;
 using Praetor.Api.Config.Sources;
-using Praetor.Api.MeshTopics;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
@@ -15,6 +14,7 @@ using Praetor.Core.Background;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Supply;
 using Praetor.Runtime;
 using Praetor.Runtime.Subscriptions;
 using Praetor.Transport.Http1;
@@ -122,21 +122,18 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         var changed = new ChangeSignal();
         await using var hub = new SubscriptionHub(source.Ask, time);
-        using var inputs = new SubscriptionGroup(hub, "", changed.Raise);
-        var composer = new SetupComposer(source, inputs, ProxyFence.None);
-        Topic<ConfigVersion> config = ConfigVersion.TopicOf(source.ConfigRequest, view: null);
+        using var composer = new SnapshotComposer(source, ProxyFence.None, hub, changed.Raise, changed.Raise);
         while (true)
         {
             Task change = changed.Next;
-            inputs.BeginRound();
-            ProxyPlan? plan = inputs.Get("plan", config)
-                .Match(unknown: null, current: static version => version.Whole, stale: static _ => null, refused: null);
+            ShownOffer offer = composer.Config.Offer();
+            ProxyPlan? plan = offer.Plan;
             // The certificates of listeners are not needed, and may be files of another machine.
             List<PlanCluster> clusters = [.. plan?.Clusters.Where(each => PlanWay.NameOf(each) == _way.Text("Cluster")) ?? []];
-            ProxySetup? setup = composer.Complete(
-                plan is null ? null : plan with { Kind = "", ExposesChecks = false, Listeners = [], Clusters = clusters }, null);
-            inputs.EndRound();
-            Error = inputs.Failures.FirstOrDefault()?.Text ?? (limit.IsCancellationRequested ? "the servers have not answered in time" : "");
+            ProxySetup? setup = composer.Compose(
+                new(plan is null ? null : plan with { Kind = "", ExposesChecks = false, Listeners = [], Clusters = clusters }), null);
+            Error = (offer.Problem ?? composer.Failures.FirstOrDefault())?.Text
+                ?? (limit.IsCancellationRequested ? "the servers have not answered in time" : "");
             if (Error.Length > 0)
                 return null;
             if (setup is not null)

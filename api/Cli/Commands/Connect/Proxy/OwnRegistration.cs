@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
 using Praetor.Api.MeshTopics;
 using Praetor.Api.ProxyConfig;
-using Praetor.Api.ProxyConfig.Refusals;
 using Praetor.Api.Shapes;
 using Praetor.Core.Background;
 using Praetor.Core.Json;

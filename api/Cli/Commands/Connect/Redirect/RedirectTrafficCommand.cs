@@ -2,7 +2,6 @@ using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.MeshTopics;
-using Praetor.Api.ProxyConfig;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;

@@ -24,7 +24,8 @@ internal sealed class MeshAgent : IAsyncDisposable
     public static async Task<MeshAgent> StartAsync(Dictionary<string, string>? tokens = null, IntentionDecision? withoutIntention = null)
     {
         var datacenter = new SigningDatacenter(TimeProvider.System);
-        var mesh = new LocalMesh(datacenter.AskAsync, "dc1", withoutIntention ?? IntentionDecision.Default("", aclAllows: true), TimeProvider.System, seed: 1, NullLogger.Instance);
+        var mesh = new LocalMesh(new(datacenter.AskAsync, TimeProvider.System), "dc1",
+            withoutIntention ?? IntentionDecision.Default("", aclAllows: true), seed: 1, NullLogger.Instance);
         TestServer server = await TestServer.StartAsync(new TestServerOptions
         {
             Callers = tokens is null ? null : new RuledCallers(tokens),

@@ -268,7 +268,8 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
             request.Method != "GET" && ++signings == 1
                 ? throw new OperationCanceledException("planted")
                 : _datacenter.AskAsync(request, cancellation);
-        await using var mesh = new LocalMesh(AskAsync, "dc1", IntentionDecision.Default("", true), _time, seed: 1, NullLogger.Instance);
+        await using var mesh =
+            new LocalMesh(new(AskAsync, _time), "dc1", IntentionDecision.Default("", true), seed: 1, NullLogger.Instance);
         ValueTask<CachedRead<LeafCertificate>> ReadAsync() =>
             mesh.Leaves.ReadAsync("web", "t", 0, default, TestContext.Current.CancellationToken);
 
@@ -304,7 +305,8 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     private Task<CachedRead<LeafCertificate>> ReadAsync(string service, string token = "t", long index = 0) =>
         _mesh.Leaves.ReadAsync(service, token, index, TimeSpan.FromDays(30), TestContext.Current.CancellationToken).AsTask();
 
-    private LocalMesh MeshOf(SigningDatacenter datacenter) => new(datacenter.AskAsync, "dc1", IntentionDecision.Default("", aclAllows: true), _time, seed: 1, NullLogger.Instance);
+    private LocalMesh MeshOf(SigningDatacenter datacenter) =>
+        new(new(datacenter.AskAsync, _time), "dc1", IntentionDecision.Default("", aclAllows: true), seed: 1, NullLogger.Instance);
 
     private int TimersWithin(int seconds) => _time.TimesLeft.Count(left => left <= TimeSpan.FromSeconds(seconds));
 
