@@ -126,7 +126,7 @@ internal sealed class FollowingAgent
 
     private void Travel(Action arrive, Action lose)
     {
-        if (!_world.HasFaults)
+        if (!_world.HasFaults || _world.HasOnlySlowGrants)
             _world.After(_world.Random.Next(5), arrive);
         else if (_world.NowMs < CutUntilMs || _world.Random.Next(50) == 0)
             _world.After(_world.Random.Next(400), lose);
@@ -138,7 +138,7 @@ internal sealed class FollowingAgent
     {
         int server = _server;
         (int credit, long heardMs, var travelling) = (Credit.Window, 0, new Queue<Action>());
-        bool isSlow = _world.Random.Next(3) == 0;
+        bool isSlow = _world.Random.Next(3) == 0 || _world.HasOnlySlowGrants;
         _calls.Add(End);
         Heard();
         Travel(() => _world.Servers[server].Take(_name, call.Encode(), Answer, call.Waits && !_polls ? Push : null), () => End(null));

@@ -51,6 +51,9 @@ internal sealed class ViewScenario
 
     public bool HasFaults => NowMs < FaultsMs;
 
+    /// <summary>Every fourth run begins so. Other faults end most streams before their credit runs out.</summary>
+    public bool HasOnlySlowGrants => _seed % 4 == 0 && NowMs < FaultsMs / 2;
+
     private bool WritesMuch => _seed % 8 == 0;
 
     public void After(long delayMs, Action action) => _events.Enqueue(action, (NowMs + delayMs, _scheduled++));
@@ -69,7 +72,8 @@ internal sealed class ViewScenario
             while (HasFaults)
             {
                 Act();
-                Disturb();
+                if (!HasOnlySlowGrants)
+                    Disturb();
                 Pass(StepMs);
             }
 

@@ -25,7 +25,7 @@ public sealed class ViewSimulationTests
         Assert.All(["pushed", "polled"], each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few deliveries were {each}"));
         Assert.All(["source Watch", "source Requests"], each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too rarely {each}"));
         Assert.True(counts.GetValueOrDefault("in pieces") > seeds, "too few views have travelled in pieces");
-        // Only every eighth seed writes enough for this.
+        // Only every fourth seed has streams that last long enough for this.
         Assert.True(counts.GetValueOrDefault("out of credit") > seeds / 16, "too few agents have run out of credit");
         Assert.True(counts.GetValueOrDefault("left") > seeds / 2, "too few agents have left a server");
         Assert.All(Enum.GetValues<ViewKind>(), kind =>
