@@ -7,12 +7,16 @@ public sealed class Subscriber<T> : IDisposable where T : class
 {
     private readonly Subscription<T> _subscription;
 
-    internal Subscriber(Subscription<T> subscription, string token, Action changed)
+    /// <summary>Read directly, because each of thousands of proxies looks at all its endpoint sets after each change.</summary>
+    private readonly SubscriptionMachine<T> _machine;
+
+    internal Subscriber(Subscription<T> subscription, SubscriptionMachine<T> machine, string token, Action changed)
     {
         _subscription = subscription;
+        _machine = machine;
         Token = token;
         Changed = changed;
-        Taken = subscription.State;
+        Taken = machine.State;
         Node = new(this);
     }
 
@@ -23,7 +27,7 @@ public sealed class Subscriber<T> : IDisposable where T : class
     public string Token { get; }
 
     /// <summary>The newest state. Any thread may read it.</summary>
-    public SubscriptionState<T> Latest => _subscription.State;
+    public SubscriptionState<T> Latest => _machine.State;
 
     /// <summary>The state at the last <see cref="Take"/>, or else at the start.</summary>
     public SubscriptionState<T> Taken { get; private set; }

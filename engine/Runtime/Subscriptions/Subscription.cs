@@ -36,11 +36,11 @@ public sealed partial class Subscription<T> where T : class
 
     internal string TopicKey => _topic.Key;
 
-    internal SubscriptionState<T> State => _machine.State;
-
     internal int Bytes { get; private set; }
 
     internal bool WasRefused => _machine.WasRefused;
+
+    private SubscriptionState<T> State => _machine.State;
 
     /// <summary>Publishes a computed value, or a failure. With both, the value is stale. Without a value, the cached one stays.</summary>
     public void Publish(T? value, DatacenterFailure? failure = null)
@@ -58,7 +58,7 @@ public sealed partial class Subscription<T> where T : class
     /// <summary>Requires the hub's lock.</summary>
     internal Subscriber<T> Add(string token, Action changed)
     {
-        var subscriber = new Subscriber<T>(this, token, changed);
+        var subscriber = new Subscriber<T>(this, _machine, token, changed);
         _subscribers.AddFirst(subscriber.Node);
         _lastToken = token;
         _callbacks = null;
