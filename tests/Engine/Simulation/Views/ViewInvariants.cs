@@ -166,17 +166,18 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
         ViewAnswer expected = ViewAnswer.Of(root, state.Heap, view.Topic, rights.Caller.Authorizer);
         if (!answer.HasRowsOf(expected))
             Fail($"wrong rows: {view.Topic} at index {content.Progress.Index} has\n{answer}, not\n{expected}");
+        // The highest may be from a server whose delivery no reader has seen whole, because the view has moved before its end.
+        IEnumerable<ViewAnswer> earlier = world.States.All.Where(other => other.Root.ClientIndex <= state.Root.ClientIndex)
+            .Select(other => ViewAnswer.Of(other.Root, other.Heap, view.Topic, rights.Caller.Authorizer));
         // A server that has loaded a snapshot has a higher index without checks than the others. A view keeps the highest.
         bool keepsHigher = answer.IndexWithoutChecks > expected.IndexWithoutChecks && answer.IndexWithoutChecks <= answer.Index
-            && (answer.IndexWithoutChecks == before?.IndexWithoutChecks || before?.IsAllHidden == true);
+            && (answer.IndexWithoutChecks == before?.IndexWithoutChecks || before?.IsAllHidden == true
+                || earlier.Any(theirs => theirs.IndexWithoutChecks == answer.IndexWithoutChecks));
         long index = expected.HasLocalIndex ? Math.Max(expected.Index, before?.Index ?? 0) : expected.Index;
         bool isAsExpected = answer.Index == index && (answer.IndexWithoutChecks == expected.IndexWithoutChecks || keepsHigher);
-        // The highest may be from a server whose delivery no reader has seen whole, because the view has moved before its end.
-        bool IsOfEarlierServer(PublishedState other) => other.Root.ClientIndex <= state.Root.ClientIndex
-            && ViewAnswer.Of(other.Root, other.Heap, view.Topic, rights.Caller.Authorizer) is var theirs
-            && (theirs.Index, theirs.IndexWithoutChecks) == (answer.Index, answer.IndexWithoutChecks);
+        bool IsEqual(ViewAnswer theirs) => (theirs.Index, theirs.IndexWithoutChecks) == (answer.Index, answer.IndexWithoutChecks);
         if (content.Progress.Index != state.Root.ClientIndex
-            || !(isAsExpected || (expected.HasLocalIndex && answer.Index > index && world.States.All.Any(IsOfEarlierServer))))
+            || !(isAsExpected || (expected.HasLocalIndex && answer.Index > index && earlier.Any(IsEqual))))
             Fail($"wrong index: {view.Topic} at index {content.Progress.Index} has\n{answer}, not\n{expected}");
         // When the last visible instance goes, servers answer as for a name that does not exist, which may have a lower index.
         if ((answer.Index < before?.Index || answer.IndexWithoutChecks < before?.IndexWithoutChecks) && !answer.IsAllHidden)
