@@ -31,20 +31,20 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     /// <summary>Returns the topic for a proxy that this agent configures. Its id is empty if it is on another node.</summary>
     public static Topic<NodeFacts> TopicOf(
         LocalAgent agent, IReadOnlyList<string> domains, string id, TimeProvider time) => new(id, s_policy)
-    {
-        Sharing = Sharing.None,
-        Compute = async (subscription, stopping) =>
         {
-            while (true)
+            Sharing = Sharing.None,
+            Compute = async (subscription, stopping) =>
             {
-                Task change = agent.NextChange;
-                subscription.Publish(Of(agent, domains, id));
-                // Each result of any check is a change, and an agent may have thousands of proxies.
-                await time.Delay(s_policy.RequestPause, stopping).ConfigureAwait(false);
-                await change.WaitAsync(stopping).ConfigureAwait(false);
-            }
-        },
-    };
+                while (true)
+                {
+                    Task change = agent.NextChange;
+                    subscription.Publish(Of(agent, domains, id));
+                    // Each result of any check is a change, and an agent may have thousands of proxies.
+                    await time.Delay(s_policy.RequestPause, stopping).ConfigureAwait(false);
+                    await change.WaitAsync(stopping).ConfigureAwait(false);
+                }
+            },
+        };
 
     /// <summary>Returns the facts for one proxy. Its id is empty if it is on another node.</summary>
     public static NodeFacts Of(LocalAgent agent, IReadOnlyList<string> domains, string id)
