@@ -119,9 +119,12 @@ internal sealed class ClientAgent : IDatacenter
         routes.AddAll(state, route =>
         {
             ApiHandler forward = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync;
-            ApiHandler? viewed = route.Path == WatchEndpoints.Path ? watches?.HandlerOf(route)
-                : route.Path == WantedPlan.Path && _views is not null ? new ViewPlans(_views, Subscriptions).HandlerOf(route, forward)
-                : views?.HandlerOf(route, forward);
+            ApiHandler? viewed = route.Path switch
+            {
+                WatchEndpoints.Path => watches?.HandlerOf(route),
+                WantedPlan.Path when _views is not null => new ViewPlans(_views, Subscriptions).HandlerOf(route, forward),
+                _ => views?.HandlerOf(route, forward),
+            };
             return route with { Handler = viewed ?? forward, Rules = route.Rules.Forwarded() };
         });
         var meters = new HttpMeters(_context.Meter, _context.Config.NodeName);

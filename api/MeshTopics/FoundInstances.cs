@@ -43,7 +43,8 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
     /// <summary>Reads an instance. For a remote one, its WAN address counts.</summary>
     public static PlanEndpoint EndpointOf(JsonElement row, bool isRemote, bool onlyPassing)
     {
-        (JsonElement node, JsonElement service) = (row.Field("Node"), row.Field("Service"));
+        JsonElement node = row.Field("Node");
+        JsonElement service = row.Field("Service");
         JsonElement WanOf(JsonElement owner) => isRemote ? owner.Field("TaggedAddresses").Field("wan") : default;
         string address = Texts.FirstOf(WanOf(service).Text("Address"), service.Text("Address"), WanOf(node).AsText(), node.Text("Address"));
         int port = (int)(WanOf(service).Number("Port") > 0 ? WanOf(service) : service).Number("Port");

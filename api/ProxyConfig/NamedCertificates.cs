@@ -31,7 +31,8 @@ internal sealed class NamedCertificates(ProxySource source, SubscriptionGroup in
         ProxyPlan plan, TrustedRoots roots, IReadOnlyList<string> hosts, ProxySetup? inUse, out bool isPending)
     {
         bool isRotation = _roots?.TrustDomain == roots.TrustDomain && _roots.SigningKeyId != roots.SigningKeyId;
-        (_roots, isPending) = (roots, false);
+        _roots = roots;
+        isPending = false;
         TimeSpan? spread = isRotation ? source.RootChangeSpread : null;
         var found = new SortedList<string, ProxyCertificate>(StringComparer.Ordinal);
         foreach (string name in NamesOf(plan))

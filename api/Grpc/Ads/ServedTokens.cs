@@ -21,11 +21,14 @@ internal sealed class ServedTokens(string service, string reader, string stream,
     /// <param name="ownReader">The token that reads the inputs of the new stream.</param>
     /// <param name="token">Of the new stream.</param>
     /// <param name="caller">Behind that token.</param>
-    public Authorizer? RightsOf(string ownReader, string token, Caller caller) =>
-        ownReader != reader ? null
-        : caller.AccessorId != Caller.Unresolved ? caller.Authorizer
-        : token == stream ? _rights
-        : null;
+    public Authorizer? RightsOf(string ownReader, string token, Caller caller)
+    {
+        if (ownReader != reader)
+            return null;
+        if (caller.AccessorId != Caller.Unresolved)
+            return caller.Authorizer;
+        return token == stream ? _rights : null;
+    }
 
     /// <summary>Notes that a token may not act for the proxy. True if it reads the inputs, which must then be dropped.</summary>
     public bool Revoke(string token)
@@ -48,9 +51,9 @@ internal sealed class ServedTokens(string service, string reader, string stream,
         try
         {
             Caller caller = await callers.CallerAsync(token, CancellationToken.None).ConfigureAwait(false);
-            return caller.AccessorId == Caller.Unresolved ? ifUnresolved
-                : caller.Authorizer.Allows(ProxyRights.Needed(service)) ? caller.Authorizer
-                : null;
+            if (caller.AccessorId == Caller.Unresolved)
+                return ifUnresolved;
+            return caller.Authorizer.Allows(ProxyRights.Needed(service)) ? caller.Authorizer : null;
         }
         catch (PermissionDeniedException)
         {

@@ -21,8 +21,9 @@ internal sealed record TokenVerdict(Caller? Caller = null, PermissionDeniedExcep
         {
             Caller caller = await callers.CallerAsync(token, CancellationToken.None).ConfigureAwait(false);
             var right = new AclRight(AclResource.Operator, AclLevel.Read);
-            return caller.Authorizer.Allows(right) ? new TokenVerdict(caller)
-                : isRecovering || caller.AccessorId == Caller.Unresolved ? new TokenVerdict()
+            if (caller.Authorizer.Allows(right))
+                return new TokenVerdict(caller);
+            return isRecovering || caller.AccessorId == Caller.Unresolved ? new TokenVerdict()
                 : new TokenVerdict(caller, new PermissionDeniedException(caller, right));
         }
         catch (PermissionDeniedException denial)

@@ -81,7 +81,8 @@ internal sealed class CentralSubscriptions(LocalAgent agent, AgentParts parts, S
             Task change = Task.WhenAny(proxy.Changed.Next, access);
             if (proxy.HasEnded || TokenOf(proxy) != token)
                 return;
-            (ConfigEntry[]? general, ConfigEntry[]? own) = (EntriesOf(ofAll), EntriesOf(ofService));
+            ConfigEntry[]? general = EntriesOf(ofAll);
+            ConfigEntry[]? own = EntriesOf(ofService);
             CentralExposure? exposure = general is null || own is null ? applied : CentralExposure.Of(service, [.. general, .. own]);
             if (exposure != applied && await TryApplyAsync(proxy, token, exposure!, stopping).ConfigureAwait(false))
                 applied = exposure;

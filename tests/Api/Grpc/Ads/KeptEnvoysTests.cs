@@ -79,8 +79,13 @@ public sealed class KeptEnvoysTests
 
     private sealed class Fated(string token, string fate) : ICallerResolver
     {
-        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(secret != token ? Caller.Unrestricted
-            : fate == "deleted" ? throw new UnknownTokenException()
-            : new Caller(fate == "denied" ? "accessor" : Caller.Unresolved, new Authorizer([], false)));
+        public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation)
+        {
+            if (secret != token)
+                return new(Caller.Unrestricted);
+            if (fate == "deleted")
+                throw new UnknownTokenException();
+            return new(new Caller(fate == "denied" ? "accessor" : Caller.Unresolved, new Authorizer([], false)));
+        }
     }
 }

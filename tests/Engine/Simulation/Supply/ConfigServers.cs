@@ -82,7 +82,13 @@ internal sealed class ConfigServers(Random random, Func<long> nowMs)
         Open = () =>
         {
             EndpointSet? last = null;
-            bool? IsOpen() => _sets.TryGetValue(name, out EndpointSet? set) ? (last = set) is not null : last is null ? null : true;
+            bool? IsOpen()
+            {
+                if (_sets.TryGetValue(name, out EndpointSet? set))
+                    return (last = set) is not null;
+                return last is null ? null : true;
+            }
+
             return new(IsOpen, () => HasLeader, () => last!);
         },
     };

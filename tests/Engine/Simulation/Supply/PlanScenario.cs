@@ -274,9 +274,12 @@ internal sealed class PlanScenario(int seed, SupplySabotage sabotage)
         bool isGone = _source == Source.Deregistered && sabotage != SupplySabotage.RefusalAsOutage;
         if (_source is Source.Away or Source.Deregistered)
             return Step(PlanEvent.WithoutLayout(whole: null, isGone ? Config.State.Refusal ?? new("no layout", Rejection.NotFound) : null));
-        ProxyPlan? offer = _source == Source.View ? OfferLayout()
-            : sabotage == SupplySabotage.WholePlanUntold ? _known.Whole
-            : Step(PlanEvent.WithoutLayout(_known.Whole, Config.State.Refusal));
+        ProxyPlan? offer = _source switch
+        {
+            Source.View => OfferLayout(),
+            _ when sabotage == SupplySabotage.WholePlanUntold => _known.Whole,
+            _ => Step(PlanEvent.WithoutLayout(_known.Whole, Config.State.Refusal)),
+        };
         NoteShown();
         return offer;
     }
