@@ -29,6 +29,7 @@ public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
     private readonly Channel<bool> _writes = Channel.CreateUnbounded<bool>();
     private readonly Channel<bool> _changes = Channel.CreateUnbounded<bool>();
     private readonly TaskCompletionSource _setLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _watchClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _setRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Channel<DatacenterAnswer> _answers = Channel.CreateUnbounded<DatacenterAnswer>();
     private volatile bool _refusesLayout;
@@ -302,6 +303,8 @@ public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
     private async Task<(EnvoyInputs Envoy, ProxySetup InUse, ProxyPlan Denied)> DenyWithoutRootsAsync()
     {
         Interlocked.Exchange(ref _plan, null)!.Dispose();
+        // A subscription ends in the background. Until then, its watch would take the next write.
+        await _watchClosed.Task.WaitAsync(TestContext.Current.CancellationToken);
         _mesh.RegisterSidecar("web", 21000);
         var inUse = new ProxySetup(Planned, [], new Dictionary<string, ProxyCertificate>());
         var request = new PlanRequest("node-web-21000", "web-21000", "dc1", true);
@@ -417,6 +420,10 @@ public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
             return true;
         }
 
-        public void Dispose() => IsOpen = false;
+        public void Dispose()
+        {
+            IsOpen = false;
+            test._watchClosed.TrySetResult();
+        }
     }
 }
