@@ -77,8 +77,12 @@ public sealed class ResponseCache(SubscriptionHub hub, ILogger log) : IDisposabl
                     return new(new(state.Failure ?? new("agent is shutting down")), isCached, TimeSpan.Zero);
                 if (value is not null && (index == 0 || state.Index > index || left <= TimeSpan.Zero))
                     return new(new(value, state.Index), isCached, hub.Now - state.StaleSince ?? TimeSpan.Zero);
-                await change.WithinAsync(left, hub.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                Task waited = change.WithinAsync(left, hub.Time, cancellation);
+                await waited.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellation.ThrowIfCancellationRequested();
+                // Timers count whole milliseconds. Waiting for the rest would spin.
+                if (waited.IsFaulted)
+                    wait = TimeSpan.Zero;
             }
         }
         finally

@@ -28,6 +28,7 @@ public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
     private readonly ManualTime _time = new();
     private readonly Channel<bool> _writes = Channel.CreateUnbounded<bool>();
     private readonly Channel<bool> _changes = Channel.CreateUnbounded<bool>();
+    private readonly TaskCompletionSource _setAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _setLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _watchClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _setRefused = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -277,6 +278,8 @@ public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
     [Fact]
     public async Task The_set_ends_with_its_last_plan()
     {
+        await _setAsked.Task.WaitAsync(TestContext.Current.CancellationToken);
+
         Interlocked.Exchange(ref _plan, null)!.Dispose();
 
         await _setLeft.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
@@ -288,6 +291,7 @@ public sealed class ConfigSubscriptionTests : ITopicSource, IAsyncLifetime
             return _refusesLayout ? null : new Watch(this, StateTopic.Open(topic, Caller.Unrestricted, new("", "", "dc1", true))!);
         if (topic.Kind == ViewKind.Roots)
             return null;
+        _setAsked.TrySetResult();
         await _setRefused.Task.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (cancellation.IsCancellationRequested)
             _setLeft.TrySetResult();

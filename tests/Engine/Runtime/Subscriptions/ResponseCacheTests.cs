@@ -67,6 +67,17 @@ public sealed class ResponseCacheTests : IAsyncDisposable
         Assert.Equal(("seven", 7, true, TimeSpan.Zero), Shown(await waiting));
     }
 
+    [Fact]
+    public async Task A_wait_of_less_than_a_millisecond_ends_at_once()
+    {
+        await StoreAsync(7, "seven");
+
+        CachedRead<string> read =
+            await _answers.ReadAsync(Question("/v1/x?a=b"), "t", 7, TimeSpan.FromTicks(1), TestContext.Current.CancellationToken);
+
+        Assert.Equal("seven", read.Answer.Value);
+    }
+
     [Theory]
     [InlineData(500, "CA has not finished initializing")]
     [InlineData(403, "Permission denied")]
