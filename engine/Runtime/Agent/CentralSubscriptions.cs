@@ -73,11 +73,11 @@ internal sealed class CentralSubscriptions(LocalAgent agent, AgentParts parts, S
         using Subscriber<ConfigEntry[]> ofAll = hub.Subscribe(ReceivedEntries.OfAllProxies, token, proxy.Changed.Raise);
         using Subscriber<ConfigEntry[]> ofService = hub.Subscribe(CentralExposure.TopicOf(service), token, proxy.Changed.Raise);
         CentralExposure? applied = null;
+        // The agent's tokens may change, or a server may come. It is kept across rounds, so that no change falls between two.
+        Task access = agent.NextAccessChange;
         var pace = new LoopPace(parts.Time, stopping);
         while (await pace.NextRoundAsync().ConfigureAwait(false))
         {
-            // The agent's tokens may change, or a server may come.
-            Task access = agent.NextAccessChange;
             Task change = Task.WhenAny(proxy.Changed.Next, access);
             if (proxy.HasEnded || TokenOf(proxy) != token)
                 return;
@@ -93,6 +93,7 @@ internal sealed class CentralSubscriptions(LocalAgent agent, AgentParts parts, S
             await change.WithinAsync(limit, parts.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (access.IsCompleted)
             {
+                access = agent.NextAccessChange;
                 ofAll.RetryNow();
                 ofService.RetryNow();
             }

@@ -421,8 +421,8 @@ public sealed class CentralDefaultsTests : IAsyncDisposable
         public async ValueTask<DatacenterAnswer> SendAsync(DatacenterRequest request, CancellationToken cancellation)
         {
             Reads++;
-            Task change = _changed.Next;
-            if (Stalls || request.Target.Contains($"index={Volatile.Read(ref _index)}&", StringComparison.Ordinal))
+            bool Blocks() => Stalls || request.Target.Contains($"index={Volatile.Read(ref _index)}&", StringComparison.Ordinal);
+            for (Task change = _changed.Next; Blocks(); change = _changed.Next)
             {
                 Interlocked.Increment(ref _waiting);
                 await change.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
