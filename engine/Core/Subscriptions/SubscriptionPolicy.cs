@@ -40,6 +40,7 @@ public sealed record SubscriptionPolicy
         Wait = TimeSpan.FromMinutes(10),
         RequestPause = TimeSpan.Zero,
         WatchPause = TimeSpan.Zero,
+        HasDeadline = false,
         UsesStaleWatch = false,
         TracksIndex = true,
         IsRefusal = static failure => failure is { IsFinal: true, Rejection: not Rejection.Redirected },
@@ -68,6 +69,9 @@ public sealed record SubscriptionPolicy
 
     /// <summary>How long a request blocks; zero if it cannot. New permissions of a token are noticed after about this time.</summary>
     public TimeSpan Wait { get; private init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>False if only an agent uses it, whose calls to servers have deadlines already.</summary>
+    public bool HasDeadline { get; private init; } = true;
 
     /// <summary>The pause after a response. Changes that follow each other faster are read together.</summary>
     public TimeSpan RequestPause { get; private init; } = TimeSpan.FromMilliseconds(50);

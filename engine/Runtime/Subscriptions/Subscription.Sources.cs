@@ -161,8 +161,14 @@ public sealed partial class Subscription<T>
         lock (_machine)
             index = _machine.OnRequest(_hub.Now);
         TimeSpan wait = _topic.Policy.Wait;
-        ValueTask<DatacenterAnswer> BlockAsync(DatacenterRequest request, CancellationToken cancellation) =>
-            (request.After(index, wait) with { Token = NextToken() }).SendAsync(_hub.Send, _hub.Time, cancellation, wait);
+        ValueTask<DatacenterAnswer> BlockAsync(DatacenterRequest request, CancellationToken cancellation)
+        {
+            request = request.After(index, wait) with { Token = NextToken() };
+            return _topic.Policy.HasDeadline
+                ? request.SendAsync(_hub.Send, _hub.Time, cancellation, wait)
+                : _hub.Send(request, cancellation);
+        }
+
         return _topic.Fetch?.Invoke(BlockAsync, stopping) ?? BlockAsync(_topic.Request(), stopping);
     }
 }
