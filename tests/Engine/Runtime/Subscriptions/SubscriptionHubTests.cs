@@ -35,7 +35,7 @@ public sealed class SubscriptionHubTests : IAsyncDisposable
     [InlineData(Sharing.None, "a", 2)]
     [InlineData(Sharing.Public, "b", 1)]
     [InlineData(Sharing.AcrossTokens, "b", 1)]
-    public void The_topic_says_who_shares_a_subscription(Sharing sharing, string token, int expected)
+    public void Subscribers_share_a_subscription_only_as_their_topic_allows(Sharing sharing, string token, int expected)
     {
         using Subscriber<string> first = Subscribe(_topic with { Sharing = sharing }, "a");
         using Subscriber<string> second = Subscribe(_topic with { Sharing = sharing }, token);
